@@ -1,6 +1,6 @@
 /**
- * The internal interface that a client offers to `hearsay/offline`: encoded entries, cursors as they arrive, and the
- * connection.
+ * The internal interface that a client offers to `hearsay/offline` and to the tools for operators: encoded entries,
+ * cursors as they arrive, and the connection.
  */
 
 import { invalidArgument } from '../core/errors.ts'
@@ -17,7 +17,19 @@ export interface ClientParts<V> {
   readonly clock: Clock
   readonly rng: Rng
   /** `node` is a new object for each connection, so it also identifies the connection. */
-  readonly link: Pick<ReconnectingLink, 'node' | 'status' | 'token' | 'refusal' | 'roundTripMs' | 'observers'>
+  readonly link: Pick<
+    ReconnectingLink,
+    | 'node'
+    | 'status'
+    | 'token'
+    | 'refusal'
+    | 'roundTripMs'
+    | 'observers'
+    | 'dialProgressMs'
+    | 'heardMs'
+    | 'lastCode'
+    | 'lastReason'
+  >
   /** Number of watches, mirrors and subscriptions. */
   readonly streams: number
 }

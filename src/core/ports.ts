@@ -112,8 +112,11 @@ export interface Link {
   readonly receivedBytes: number
   /** The number of bytes passed to the network so far, after compression, if the transport knows it. */
   readonly sentBytes?: number
-  /** Compresses from now on, if both sides have agreed to that. Until then, a compressed frame closes the link. */
-  startCompression?(): void
+  /**
+   * The other node has identified itself. Until then, the link inflates no more than a hello. With `shouldCompress` it
+   * also compresses from now on, if that was negotiated.
+   */
+  acceptPeer?(shouldCompress: boolean): void
   /** Never throws; on a closed link it does nothing. */
   send(frame: Uint8Array): void
   /**
@@ -125,7 +128,12 @@ export interface Link {
   close(reason: string): void
 }
 
+/** What a dial waits for: the name servers, or the next answer from the other side. */
+export type DialStep = 'lookup' | 'handshake'
+
 export interface LinkEvents {
+  /** A dial has begun another of its few steps. Browsers report none. */
+  progressed?(next: DialStep): void
   /** Called once, when frames may be sent; never on a link that failed to open. */
   opened(): void
   frame(bytes: Uint8Array): void
@@ -149,7 +157,10 @@ export const REFUSED = 'ERR_NOT_ALLOWED: '
 export const DROPPED: string = `${REFUSED}the secret of this link is no longer valid`
 
 export interface Transport {
-  /** Starts to connect. `opened` or `closed` follows. `hasToken`: the caller would like to send a token. */
+  /**
+   * Starts to connect. `opened` or `closed` follows, because each step has a timeout. `hasToken`: the caller would like
+   * to send a token.
+   */
   dial(address: string, events: LinkEvents, hasToken?: boolean): Link
   /** The same, with an offer of compression. */
   dialCompressed?(address: string, events: LinkEvents): Link

@@ -4,7 +4,9 @@
  */
 
 import type { Client, Connect } from '../client/client.ts'
+import { partsOf } from '../client/client-parts.ts'
 import { bytes } from '../client/codecs/codec.ts'
+import { CONNECT_TIMEOUT_MS } from '../client/connection/dial-backoff.ts'
 import type { StoreEntry } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
@@ -113,9 +115,7 @@ export class ClusterViews {
         return [await ask(this.#clientOf(node.url), node)]
       } catch (error) {
         if (!(error instanceof HearsayError)) throw error
-        // The next query opens a new connection, so that it reports a current error.
-        void this.#clients.get(node.url)?.close()
-        this.#clients.delete(node.url)
+        this.#discardUnlessDialling(node.url, error)
         return failed(node, error)
       }
     })
@@ -137,6 +137,18 @@ export class ClusterViews {
       this.#clients.set(url, client)
     }
     return client
+  }
+
+  /** The next query opens a new connection, so that it reports a current error. A slow dial would then never finish. */
+  #discardUnlessDialling(url: string, { code }: HearsayError): void {
+    const client = this.#clients.get(url)
+    if (client === undefined) return
+    const { link, clock } = partsOf(client)
+    const isLate = code === 'ERR_UNREACHABLE' || code === 'ERR_TIMEOUT'
+    const isProgressing = clock.monoMs() - Math.max(link.dialProgressMs, link.heardMs) < CONNECT_TIMEOUT_MS
+    if (isLate && isProgressing && link.refusal === undefined) return
+    void client.close()
+    this.#clients.delete(url)
   }
 
   #closeExcept(urls: ReadonlySet<string>): void {

@@ -1,7 +1,7 @@
 /**
- * Packs the frames of a compressed link into bundles, in order. ws deflates and inflates one message at a time, and
- * needs several turns of the event loop for each. Bundles therefore grow while either side is behind. Otherwise the
- * link of a busy node would lag without bound at a hundred writes a second.
+ * Packs the frames of a compressed link into bundles, in order. Each message has a fixed cost, and a receiver of 0.6.0
+ * needs several turns of its event loop to inflate one. Bundles therefore grow while either side is behind. Otherwise the
+ * link of a busy node would lag without bound.
  */
 
 import { Buffer } from 'node:buffer'

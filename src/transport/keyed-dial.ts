@@ -12,6 +12,7 @@ import type { Secret, Secrets } from '../access/secret.ts'
 import { FOREIGN_TLS, OTHER_SECRET, PLAIN_ANSWER } from '../core/membership/dial-reasons.ts'
 import { REFUSED } from '../core/ports.ts'
 import { NO_TLS } from './close-reasons.ts'
+import type { DialDeadline } from './dial-deadline.ts'
 
 export const KEYED_SUITE = 'ECDHE-PSK-CHACHA20-POLY1305'
 /** Deno lacks all suites with a pre-shared key. */
@@ -25,11 +26,13 @@ type Connect = NonNullable<ClientOptions['createConnection']>
 export class KeyedDial {
   readonly #secrets: Secrets
   readonly #place: TcpNetConnectOpts
+  readonly #deadline: DialDeadline
   #socket: Socket | undefined
   /** The shared secret; `undefined` if the link is unencrypted. */
   #used: Secret | undefined
 
-  constructor(secrets: Secrets, place: TcpNetConnectOpts) {
+  constructor(secrets: Secrets, place: TcpNetConnectOpts, deadline: DialDeadline) {
+    this.#deadline = deadline
     this.#place = place
     this.#secrets = secrets
   }
@@ -65,11 +68,13 @@ export class KeyedDial {
       checkServerIdentity: () => undefined,
       pskCallback: (hint) => {
         isNode = true
+        this.#deadline.progressed()
         // Follows the node's order of preference, because its last secret is the next one to be removed.
         for (const known of (hint ?? '').split(' ')) this.#used ??= secrets.all.find(({ id }) => id === known)
         return this.#used === undefined ? null : { psk: this.#used.linkKey, identity: this.#used.id }
       },
     })
+    this.#deadline.watchSocket(socket)
     this.#socket = socket
     const failed = (error: Error & { code?: string }): void => {
       this.#used = undefined

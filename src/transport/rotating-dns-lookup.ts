@@ -24,8 +24,9 @@ interface RotatingLookup extends LookupFunction {
 /** Use this as the `lookup` option of a connection. */
 export function rotatingDnsLookup(lookUpAll: LookUpAll = lookup): RotatingLookup {
   const latest = new Map<string, readonly LookupAddress[]>()
+  const lookUpOnce = sharingLookups(lookUpAll)
   const lookUp: LookupFunction = (name, options, done) => {
-    lookUpAll(name, { ...options, all: true }, (error, found) => {
+    lookUpOnce(name, { ...options, all: true }, (error, found) => {
       const addresses = rotate(latest.get(name) ?? [], found ?? [])
       if (latest.size >= NAMES_MAX) latest.clear()
       if (error === null) latest.set(name, addresses)
@@ -41,6 +42,24 @@ export function rotatingDnsLookup(lookUpAll: LookUpAll = lookup): RotatingLookup
     return Math.max(ipv4Count, addresses.length - ipv4Count)
   }
   return Object.assign(lookUp, { machinesAt })
+}
+
+/**
+ * Lets concurrent dials of a name share one lookup. Node.js runs only two at a time and cannot cancel any, so with slow
+ * name servers its queue would grow until every dial timed out in it.
+ */
+function sharingLookups(lookUpAll: LookUpAll): LookUpAll {
+  const running = new Map<string, Parameters<LookUpAll>[2][]>()
+  return (name, options, done) => {
+    const callers = running.get(name) ?? []
+    callers.push(done)
+    if (callers.length > 1) return
+    running.set(name, callers)
+    lookUpAll(name, options, (error, found) => {
+      running.delete(name)
+      for (const caller of callers) caller(error, found)
+    })
+  }
 }
 
 /** Continues the previous order, because a DNS server may shuffle or rotate its answers too. New addresses come first. */

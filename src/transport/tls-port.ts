@@ -123,13 +123,14 @@ export class TlsPort {
       },
       this.#serve,
     )
-    server.on('tlsClientError', ({ code }: Error & { code?: string }, { remoteAddress: remote = '' }) =>
-      this.#warnings.warn(
-        remote,
-        { code, remote },
-        'Refused a TLS connection: it lacks a secret of this node, or the certificate',
-      ),
-    )
+    server.on('tlsClientError', ({ code }: Error & { code?: string }, socket) => {
+      const { remoteAddress: remote = '' } = socket
+      const isLate = code === 'ERR_TLS_HANDSHAKE_TIMEOUT'
+      const why = isLate ? 'its handshake took too long' : 'it lacks a secret of this node, or the certificate'
+      this.#warnings.warn(remote, { code, remote }, `Refused a TLS connection: ${why}`)
+      // Node.js only reports the timeout, and leaves the connection open.
+      if (isLate) socket.destroy()
+    })
     this.#current = { server, secrets, certificate }
     return server
   }

@@ -12,7 +12,6 @@ import type { WebSocket } from 'ws'
 import { TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
-import type { WsLink } from './ws-link.ts'
 
 export const UNIDENTIFIED_CONNECTIONS_MAX = 1_024
 /**
@@ -72,7 +71,7 @@ export class UnidentifiedConnections {
   }
 
   /** Limits an upgraded connection until its hello. The link must handle each frame before this object does. */
-  awaitHello(socket: Socket, ws: WebSocket, link: WsLink): void {
+  awaitHello(socket: Socket, ws: WebSocket, link: { readonly isOpen: boolean; cut(reason: string): void }): void {
     const address = addressOf(socket)
     const bytesReadMax = socket.bytesRead + HELLO_BYTES_MAX
     let isIdentified = false

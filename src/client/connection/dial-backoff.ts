@@ -6,7 +6,7 @@
 import type { Rng } from '../../core/model/rng.ts'
 import type { NodeAddresses } from './node-addresses.ts'
 
-/** The timeout from the start of a dial to the node's hello. */
+/** How long a dial may go without progress, and how long it delays the dials of other addresses. */
 export const CONNECT_TIMEOUT_MS = 5_000
 /**
  * A longer timeout for slow networks. One dial uses it after a slow handshake, or after a timeout for each address. The

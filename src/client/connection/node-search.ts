@@ -8,16 +8,18 @@
  * An address that has failed in this search, or whose node the client has left, never joins a dial in progress. It
  * waits until all dials have ended, and then for the backoff. So the client dials one address at a time during an
  * outage, and a node that answers quickly but cannot serve does not win against a slower, healthy one.
+ *
+ * A dial that is still making progress at its timeout is *overdue*. It continues, but no other dial waits for it.
  */
 
 import type { Rng } from '../../core/model/rng.ts'
-import type { Clock, Link, Timers } from '../../core/ports.ts'
+import type { Clock, DialStep, Link, Timers } from '../../core/ports.ts'
 import { CONNECT_TIMEOUT_MS, type DialBackoff, PAUSE_MS_MIN } from './dial-backoff.ts'
 import type { NodeAddresses } from './node-addresses.ts'
 
 /** How long after a dial the next untried address is dialled too. */
 export const HEAD_START_MS = 250
-/** The maximum number of dials in progress. Once it is reached, further addresses wait until all of them have ended. */
+/** The maximum number of dials that are not overdue. Once it is reached, further addresses wait for all of them. */
 export const DIALS_MAX = 3
 /**
  * An idle device reconnects after a random delay of up to this long. Otherwise all devices of a node that stops would
@@ -64,6 +66,9 @@ export interface Dial {
   /** `undefined` while the dial waits for its token. */
   link?: Link
   token?: string | undefined
+  /** The current step and the monotonic time at which it began; `undefined` until the dial makes progress. */
+  step?: { readonly kind: DialStep; readonly sinceMs: number }
+  isOverdue?: boolean
   cancelTimeout(): void
 }
 
@@ -94,12 +99,31 @@ export class NodeSearch {
     return this.#dials.get(this.url)
   }
 
+  /** When any of the dials last made progress, monotonic ms. */
+  get progressMs(): number {
+    return Math.max(...[...this.#dials.values()].map((dial) => this.#progressMsOf(dial)))
+  }
+
+  /** A lookup counts as progress while it lasts, because the transport limits it. */
+  #progressMsOf({ step }: Dial): number {
+    return step?.kind === 'lookup' ? this.#options.clock.monoMs() : (step?.sinceMs ?? Number.NEGATIVE_INFINITY)
+  }
+
+  /** The number of dials for which others wait. */
+  get #awaitedCount(): number {
+    return [...this.#dials.values()].filter(({ isOverdue }) => isOverdue !== true).length
+  }
+
   has(dial: Dial): boolean {
     return dial === this.#dials.get(dial.url)
   }
 
   dial(url: string = this.#owner.addresses.next()): void {
     const { token, timers, clock } = this.#options
+    if (this.#dials.has(url)) {
+      this.#skip(url)
+      return
+    }
     const dial = this.#addDial(url)
     const spare = this.#spareToken
     if (typeof token !== 'function') this.#open(dial, token)
@@ -141,7 +165,7 @@ export class NodeSearch {
     this.#aloneUrl = undefined
     dial.cancelTimeout()
     const pauseMs = this.#owner.backoff.pauseMsAfter(reason === NO_TOKEN ? 'token' : 'dial')
-    if (this.#dials.size === 0) this.dialAfter(pauseMs)
+    if (this.#awaitedCount === 0) this.dialAfter(pauseMs)
   }
 
   /** Closes all dials except `kept`, which passes to the caller. */
@@ -156,9 +180,15 @@ export class NodeSearch {
     }
   }
 
+  /** Gives the turn of an overdue dial to the next address. */
+  #skip(url: string): void {
+    this.#owner.addresses.continueAfter(url)
+    if (this.#awaitedCount === 0) this.dialAfter(PAUSE_MS_MIN)
+  }
+
   #dialAnother(): void {
     const url = this.#owner.addresses.untried.find((one) => !this.#dials.has(one))
-    if (url !== undefined && this.#dials.size < DIALS_MAX) this.dial(url)
+    if (url !== undefined && this.#awaitedCount < DIALS_MAX) this.dial(url)
   }
 
   #addDial(url: string): Dial {
@@ -190,20 +220,36 @@ export class NodeSearch {
   }
 
   #open(dial: Dial, token: string | undefined): void {
-    const { timers, isSequential } = this.#options
-    const { addresses, backoff } = this.#owner
+    const { timers } = this.#options
+    const { backoff } = this.#owner
     dial.token = token
     dial.cancelTimeout()
     this.#cancelNextDial()
     dial.link = this.#owner.connect(dial)
     const timeoutMs = this.#dials.size > 1 ? CONNECT_TIMEOUT_MS : backoff.timeoutMs
-    dial.cancelTimeout = afterHeadStart(timers, timeoutMs - HEAD_START_MS, () => {
+    dial.cancelTimeout = afterHeadStart(timers, timeoutMs - HEAD_START_MS, () => this.#checkProgress(dial, timeoutMs))
+    if (!this.#isAlone(dial)) this.#cancelNextDial = afterHeadStart(timers, 0, () => this.#dialAnother())
+  }
+
+  #isAlone({ url }: Dial): boolean {
+    return this.#options.isSequential === true || url === this.#aloneUrl
+  }
+
+  #checkProgress(dial: Dial, timeoutMs: number): void {
+    const { clock, timers } = this.#options
+    const { addresses, backoff } = this.#owner
+    const leftMs = this.#progressMsOf(dial) + CONNECT_TIMEOUT_MS - clock.monoMs()
+    addresses.timedOut(dial.url)
+    // The machine of a frozen node accepts the connection immediately, which earns it no more time.
+    if (leftMs <= HEAD_START_MS) {
       backoff.timedOut(timeoutMs)
-      addresses.timedOut(dial.url)
       this.#owner.drop(dial, `no hello in ${timeoutMs} ms`)
-    })
-    const isAlone = isSequential === true || dial.url === this.#aloneUrl
-    if (!isAlone) this.#cancelNextDial = afterHeadStart(timers, 0, () => this.#dialAnother())
+      return
+    }
+    dial.cancelTimeout = timers.after(leftMs, () => this.#checkProgress(dial, timeoutMs))
+    if (dial.isOverdue === true || this.#isAlone(dial)) return
+    dial.isOverdue = true
+    this.#skip(dial.url)
   }
 }
 

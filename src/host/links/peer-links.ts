@@ -34,6 +34,7 @@ import {
   KNOWS_VOTERS,
   parseFounders,
   parseProof,
+  RELAY,
   RENEWALS,
   SIGNALS,
   UNESTABLISHED,
@@ -363,7 +364,8 @@ export class PeerLinks {
     const nowMs = clock.monoMs()
     for (const connection of this.#connections) {
       this.#countWireBytes(connection)
-      if (connection.isClosing) continue
+      // The transport ends a dial that makes no progress.
+      if (connection.isClosing || !connection.isOpen) continue
       connection.sendQueue.drain()
       if (connection.peer !== undefined && this.#isHelloOutdated(connection)) this.#sendHello(connection)
       this.#noteReceivedBytes(connection, nowMs)
@@ -381,7 +383,7 @@ export class PeerLinks {
       }
       const reason = connection.silence.timeoutReason(limits, nowMs)
       if (reason === undefined) continue
-      if (connection.isOpen) this.counters.linksSilent++
+      this.counters.linksSilent++
       this.#close(connection, reason)
       // A silent peer does not confirm the close either, so the next link must not wait for that.
       if (peer === undefined) continue
@@ -440,7 +442,12 @@ export class PeerLinks {
   }
 
   #opened(connection: Connection): void {
+    const nowMs = this.#options.clock.monoMs()
     connection.isOpen = true
+    // However long the dial took, the timeouts of the link begin now.
+    connection.silence.heardMs = nowMs
+    connection.usedMs = nowMs
+    connection.provedMs = nowMs
     const token = this.#proof.tokenFor(connection.dialled ?? '')
     if (token !== undefined) connection.link.send(this.#hello(formatProof(token)))
     const { member, isWanted } = connection.purpose
@@ -581,11 +588,17 @@ export class PeerLinks {
     return mayOffer && words.has(COMPRESS) && !hasOfferedCompression
   }
 
+  /** A gateway may negotiate compression although neither node wants it, or although the peer cannot read bundles. */
+  #shouldCompress({ words }: Connection): boolean {
+    // Bundles were released together with relays.
+    return words.has(COMPRESS) || (this.#options.compression === true && words.has(RELAY))
+  }
+
   #identified(connection: Connection, name: string, { heartbeat, wire }: PeerHello): void {
     const { dialled } = connection
     if (connection.sentFounders === null) this.#sendHello(connection)
     // The peer accepts this node when it reads that hello, which is ahead of every compressed frame.
-    connection.link.startCompression?.()
+    connection.link.acceptPeer?.(this.#shouldCompress(connection))
     connection.peer = name
     connection.heartbeat = heartbeat
     connection.wire = wire

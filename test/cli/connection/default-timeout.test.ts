@@ -1,0 +1,17 @@
+/** A timeout that the user has set includes the whole dial. Only the default one depends on its progress. */
+
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { ReconnectingLink } from '../../../src/client/connection/reconnecting-link.ts'
+import { run, startNode } from '../command.ts'
+
+it.each<[string[], Record<string, string>, boolean]>([
+  [[], {}, true],
+  [['--timeout', '10s'], {}, false],
+  [[], { HEARSAY_TIMEOUT: '10s' }, false],
+])('with %o and %o, a command follows the progress of its dial: %s', async (flags, env, isFollowed) => {
+  const progress = vi.spyOn(ReconnectingLink.prototype, 'dialProgressMs', 'get')
+  onTestFinished(() => progress.mockRestore())
+  const { code } = await run(['members', '--url', (await startNode()).url, ...flags], { env })
+  expect(code).toBe(0)
+  expect(progress.mock.calls.length > 0).toBe(isFollowed)
+})
