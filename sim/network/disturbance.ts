@@ -27,6 +27,8 @@ export interface Disturbance {
   readonly exponentialMs?: number
   /** Additional delay of every frame, ms. */
   readonly slowerMs?: number
+  /** Additional duration of every dial, during which it makes progress, ms. */
+  readonly dialMs?: number
   /** The bandwidth of each connection in one direction, above 0. Other frames wait in the sender's queue. */
   readonly bytesPerSecond?: number
 }
@@ -52,6 +54,7 @@ export const CALM: Conditions = {
   corrupt: 0,
   exponentialMs: 0,
   slowerMs: 0,
+  dialMs: 0,
   bytesPerSecond: Number.POSITIVE_INFINITY,
 }
 
@@ -78,6 +81,7 @@ export function disturbed(conditions: Conditions, disturbance: Omit<Disturbance,
     corrupt: either(conditions.corrupt, disturbance.corrupt),
     exponentialMs: conditions.exponentialMs + (disturbance.exponentialMs ?? 0),
     slowerMs: conditions.slowerMs + (disturbance.slowerMs ?? 0),
+    dialMs: conditions.dialMs + (disturbance.dialMs ?? 0),
     bytesPerSecond: Math.min(conditions.bytesPerSecond, disturbance.bytesPerSecond ?? Number.POSITIVE_INFINITY),
   }
 }

@@ -12,6 +12,7 @@ export function withClientAddresses(transport: Transport): Transport {
   return {
     dial: (address, events) =>
       transport.dial(address, {
+        progressed: (next) => events.progressed?.(next),
         opened: () => events.opened(),
         frame: (bytes) => events.frame(translated(bytes)),
         drained: () => events.drained(),

@@ -24,6 +24,7 @@ const LABELS: Labels = {
   slow: (fault) => `${duration(fault.slowerMs)} delay${onLinks(fault)}`,
   exponentialDelay: (fault) => `random delays${onLinks(fault)}`,
   bandwidth: ({ nodes }) => `low bandwidth at ${listed(nodes)}`,
+  slowDial: ({ node }) => `slow dials at ${node}`,
   hold: ({ links }) => stallLabel(links),
   clog: ({ clogs }) => `network stalls at ${listed(clogs)}`,
   reset: () => 'links between nodes reset',

@@ -3,6 +3,8 @@
  * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
  * and a partition does not disturb the nodes within one of its sides. Other disturbances are the faults of a program,
  * lines that are too slow for probes, and lines that a user's program saturates.
+ *
+ * A node that only a slow dial reaches is reachable, so neither a node nor a client may give up such a dial.
  */
 
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -27,6 +29,14 @@ const LOSS_TOLERATED = 0.1
 const PAUSE_HARMLESS_MS = 1_000
 /** A node paused for less than this must not be declared dead, since it can still refute the suspicion. */
 const PAUSE_TOLERATED_MS = 3_000
+
+/** The only reasons to close a dial that makes progress. The last one is that of the fault `stranger`. */
+const DIAL_IS_NEEDLESS: readonly string[] = [
+  'the node is closing',
+  'the client was closed',
+  'another node has answered first',
+  'gone',
+]
 
 /** These faults disturb neither processes nor the messages between them. */
 const HARMLESS: ReadonlySet<string> = new Set([
@@ -66,6 +76,7 @@ export class FailureDetection extends SceneChecker implements Checker {
   }
 
   sample(): void {
+    this.#checkSlowDials()
     const { nodes, world } = this.scene
     // The simulator cuts off the core of the cluster in addition to the planned faults.
     if (nodes.some(({ name }) => this.scene.network.isAnyCut(name))) this.#cutMs = world.nowMs
@@ -91,6 +102,12 @@ export class FailureDetection extends SceneChecker implements Checker {
           throw this.broken(`${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
       }
     }
+  }
+
+  #checkSlowDials(): void {
+    for (const { from, to, reason } of this.scene.network.abandonedDials.splice(0))
+      if (!DIAL_IS_NEEDLESS.includes(reason))
+        throw this.broken(`${from} gave up a dial of ${to} that made progress: ${reason}`)
   }
 
   /** Whether a planned partition is the only fault so far, and does not separate the two. */

@@ -1,0 +1,19 @@
+/** Nodes replicate while their dials are still slow. */
+
+import { expect, it } from 'vitest'
+import { simulate } from '../../../sim/index.ts'
+
+it('a shop with a round trip of 1.4 s and dials of 16 s links again, and stays linked', async () => {
+  const { error } = await simulate({
+    nodes: 2,
+    seconds: 50,
+    sites: [{ nodes: ['n2'], isUnreachable: true, dialOnly: true, delayMs: 700 }],
+    faults: [{ kind: 'slowDial', atMs: 8_000, forMs: 42_000, node: 'n2', dialMs: 16_000 }],
+    async workload(cluster) {
+      const hub = cluster.connect('n1', { discover: false })
+      await cluster.sleep(30_000 - cluster.now())
+      for (let price = 0; price < 10; price++) await hub.put('price', price, { ack: 2, timeout: 3_000 })
+    },
+  })
+  expect(error).toBeUndefined()
+})
