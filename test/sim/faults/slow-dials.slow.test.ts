@@ -11,7 +11,7 @@ it('a shop with a round trip of 1.4 s and dials of 16 s links again, and stays l
     faults: [{ kind: 'slowDial', atMs: 8_000, forMs: 42_000, node: 'n2', dialMs: 16_000 }],
     async workload(cluster) {
       const hub = cluster.connect('n1', { discover: false })
-      await cluster.sleep(30_000 - cluster.now())
+      await cluster.sleep(25_000)
       for (let price = 0; price < 10; price++) await hub.put('price', price, { ack: 2, timeout: 3_000 })
     },
   })
