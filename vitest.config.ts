@@ -20,18 +20,19 @@ const SLOW = 'test/**/*.slow.test.ts'
 const REPLACING_MODULES = 'test/platform/full-folder.slow.test.ts'
 /** These files take longest, in the order in which they begin: those that wait beside those that compute. */
 const LONG = [
-  'scenarios/cut',
-  'sim/scenarios',
-  'host/urgent-merges',
-  'cli/demo',
-  'sim/past-runs',
-  'scenarios/browser',
-  'core/memory/mass-removals',
+  'deploy/deploy',
   'scripts/bench',
+  'cli/demo',
+  'scenarios/cut',
+  'budget/greedy-clients',
+  'local/local-cluster',
+  'sim/program/sites',
+  'scenarios/browser',
+  'package',
+  'client/call-table',
   'dashboard/dashboard',
   'scenarios/quorum-failover',
-  'budget/greedy-clients',
-  'server/feed-memory',
+  'scripts/examples',
 ]
 
 /** Long files begin early, so that no core is idle while the last of them runs. */
@@ -71,6 +72,7 @@ const compiledSources: Plugin = {
 export default defineConfig({
   test: {
     globalSetup: 'test/support/program-setup.ts',
+    setupFiles: 'test/support/own-ports.ts',
     reporters: [new QuietReporter()],
     testTimeout: TEST_TIMEOUT_MS,
     hookTimeout: 180_000,

@@ -46,16 +46,12 @@ export async function listen(
   return listening
 }
 
-/** A listener that takes links at `paths`, with the links and their events. */
-export async function witnessed(
-  options: Partial<ListenOptions> = {},
-  witnessOf = (_link: Link) => new Witness(),
-  paths = ['/peer', '/'],
-) {
+/** A listener that takes links at `/peer` and `/`, with the links and their events. */
+export async function witnessed(options: Partial<ListenOptions> = {}, witnessOf = (_link: Link) => new Witness()) {
   const saw: Witness[] = []
   const links: Link[] = []
   const listener = await listen((path, link) => {
-    if (!paths.includes(path)) return undefined
+    if (path !== '/peer' && path !== '/') return undefined
     links.push(link)
     saw.push(witnessOf(link))
     return saw.at(-1)

@@ -21,5 +21,4 @@ class Owner extends Witness {
   }
 }
 
-export const start = (options?: Partial<ListenOptions>, paths?: string[]) =>
-  witnessed(options, (link) => new Owner(link), paths)
+export const start = (options?: Partial<ListenOptions>) => witnessed(options, (link) => new Owner(link))

@@ -9,9 +9,6 @@ import { createWsTransport } from '../../src/transport/ws-transport.ts'
 import { DIAL_OPTIONS, dialled, frameHeader, rawUpgrade, until } from './sockets.ts'
 import { start } from './unidentified-connections-setup.ts'
 
-/** The clients of other tests may still dial a port that their node has released, but never at this path. */
-const PATH = '/own'
-
 /** Opens connections that send nothing. */
 function silentStrangers(port: number): { strangers: readonly Socket[]; add(count: number): Promise<void> } {
   const strangers: Socket[] = []
@@ -34,8 +31,8 @@ describe('a connection without a hello', () => {
   it('closes when too many newer ones are open, also at a port with TLS; a link with a hello stays', async () => {
     const secrets = readSecrets('S'.repeat(40), 'secret')
     const access = { secrets: () => secrets }
-    const { port, saw } = await start({ tls: { ...access, certificate: undefined } }, [PATH])
-    const transport = createWsTransport({ ...DIAL_OPTIONS, path: PATH }, access)
+    const { port, saw } = await start({ tls: { ...access, certificate: undefined } })
+    const transport = createWsTransport({ ...DIAL_OPTIONS, path: '/' }, access)
     const dial = async (frame: Uint8Array): Promise<Link> => {
       const { link } = await dialled(port, transport)
       link.send(frame)
@@ -48,7 +45,7 @@ describe('a connection without a hello', () => {
     expect(strangers.filter(({ destroyed }) => destroyed)).toEqual([])
     await add(1)
     await until(() => strangers[0]?.destroyed === true)
-    const late = await rawUpgrade(port, PATH)
+    const late = await rawUpgrade(port, '/')
     late.write(Buffer.concat([frameHeader(3), Buffer.from('hey')]))
     await until(() => saw[1]?.frames.length === 1)
     expect(strangers.filter(({ destroyed }) => destroyed)).toHaveLength(2)
