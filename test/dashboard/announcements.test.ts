@@ -1,5 +1,6 @@
 /** What the dashboard announces about a cluster, given the real findings of the diagnosis. */
 
+import { depth } from '../support/depth.ts'
 import { describe, expect, it } from 'vitest'
 import type { MemberReport, StatusReport } from '../../src/core/protocol/report.ts'
 import { type Announcement, announcementsOf } from '../../src/dashboard/health/announcements.ts'
@@ -98,20 +99,23 @@ describe('a partition', () => {
     expect(titlesOf(announce(withStatus(partitioned, { quorum })))).toEqual(['Network partition', 'No quorum'])
   })
 
-  it.each([2, 3, 4, 5, 7, 9])('of %i nodes has its sides named in the order in which they are drawn', (size) => {
-    const names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
-    for (let split = 1; split < 2 ** (size - 1); split++) {
-      const sides = [0, 1].map((bit) => names.filter((_, at) => ((split >> at) & 1) === bit))
-      const answers = cluster(sides, names)
-      const [first = [], second = []] = reachabilityOf(answers).sides
-      for (const width of [330, 1_200]) {
-        const { positions, cuts } = layOut(graphOf(answers).sides, width)
-        const axis = cuts[0]?.from.x === cuts[0]?.to.x ? 'x' : 'y'
-        const along = (name: string): number => positions.get(name)?.[axis] ?? Number.NaN
-        expect(Math.max(...first.map(along)), `${sides.join(' | ')}`).toBeLessThan(Math.min(...second.map(along)))
+  it.each([2, 3, 4, 5, 7, depth(6, 9)])(
+    'of %i nodes has its sides named in the order in which they are drawn',
+    (size) => {
+      const names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
+      for (let split = 1; split < 2 ** (size - 1); split++) {
+        const sides = [0, 1].map((bit) => names.filter((_, at) => ((split >> at) & 1) === bit))
+        const answers = cluster(sides, names)
+        const [first = [], second = []] = reachabilityOf(answers).sides
+        for (const width of [330, 1_200]) {
+          const { positions, cuts } = layOut(graphOf(answers).sides, width)
+          const axis = cuts[0]?.from.x === cuts[0]?.to.x ? 'x' : 'y'
+          const along = (name: string): number => positions.get(name)?.[axis] ?? Number.NaN
+          expect(Math.max(...first.map(along)), `${sides.join(' | ')}`).toBeLessThan(Math.min(...second.map(along)))
+        }
       }
-    }
-  })
+    },
+  )
 })
 
 describe('a missing node', () => {
