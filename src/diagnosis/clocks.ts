@@ -1,8 +1,10 @@
 /**
- * Finds wrong clocks. It compares the clocks of this machine and all known nodes with their median, so that a single
- * wrong clock cannot become the reference. With only two clocks, it cannot determine which one is wrong.
+ * Finds wrong clocks. It compares the clocks of this machine and all known nodes with the largest group of them
+ * that agree. With only two clocks, it cannot determine which one is wrong.
  */
 
+import { isDialOnly } from '../core/membership/member-table.ts'
+import { largestAgreement } from '../core/model/clock-agreement.ts'
 import { isBeforeEpoch } from '../core/model/hybrid-clock.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import { REPLICA_DEFAULTS } from '../core/replica-options.ts'
@@ -28,7 +30,7 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
     )
   if (clocks.size < 2) return refusals(inspections)
   const sorted = [...clocks.values()].sort((a, b) => a - b)
-  const right = clocks.size === 2 ? 0 : (sorted[Math.floor((sorted.length - 1) / 2)] ?? 0)
+  const right = clocks.size === 2 ? 0 : referenceMs(clocks, inspections)
   const off = [...clocks].filter(([, ms]) => Math.abs(ms - right) >= WARN_MS)
   const findings = [
     ...off.map(([name, ms]) => offFinding(name, ms - right, clocks.size === 2)),
@@ -40,14 +42,38 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
   return [found('ok', what)]
 }
 
+/** The median of the clocks that agree, or of all if no two do. */
+function referenceMs(clocks: ReadonlyMap<string, number>, inspections: readonly NodeInspection[]): number {
+  const late = new Set(inspections.flatMap(lateShopsOf))
+  const sorted = [...clocks].flatMap(([name, ms]) => (late.has(name) ? [] : ms)).sort((a, b) => a - b)
+  const agreeing = largestAgreement(sorted, WARN_MS)
+  const trusted = agreeing.length > 1 ? agreeing : sorted
+  return trusted[Math.floor((trusted.length - 1) / 2)] ?? 0
+}
+
+/** The dial-only members whose clocks a hub has overruled, by the rule `shops` of `core/membership`. */
+function lateShopsOf({ status, members }: NodeInspection): readonly string[] {
+  const shops = members.filter(isDialOnly)
+  const trustsItsClock = status.clock === 'ok' && status.clockIgnoredMs === undefined
+  if (!trustsItsClock || shops.some(({ self }) => self)) return []
+  return shops.filter(({ offsetMs = 0 }) => offsetMs < -REPLICA_DEFAULTS.maxClockSkewMs).map(({ name }) => name)
+}
+
+/** A slow answer may have spent its whole round trip in one direction, so only the rest of an offset is certain. */
+function certainAheadMs({ aheadMs, roundTripMs }: NodeInspection): number | undefined {
+  if (aheadMs === undefined || roundTripMs < WARN_MS) return aheadMs
+  return Math.sign(aheadMs) * Math.max(0, Math.abs(aheadMs) - roundTripMs / 2)
+}
+
 /**
  * Offsets from this machine's clock in ms: measured for nodes that answered, and taken from their reports for other
  * nodes.
  */
 function aheadOfHere(inspections: readonly NodeInspection[]): ReadonlyMap<string, number> {
   const clocks = new Map([[THIS_MACHINE, 0]])
-  for (const { status, aheadMs } of inspections) if (aheadMs !== undefined) clocks.set(status.name, aheadMs)
-  for (const { status, aheadMs } of inspections) {
+  const measured = inspections.map((one) => ({ status: one.status, aheadMs: certainAheadMs(one) }))
+  for (const { status, aheadMs } of measured) if (aheadMs !== undefined) clocks.set(status.name, aheadMs)
+  for (const { status, aheadMs } of measured) {
     for (const [peer, ms] of Object.entries(status.offsetsMs ?? {})) {
       if (aheadMs !== undefined && !clocks.has(peer)) clocks.set(peer, aheadMs + ms)
     }

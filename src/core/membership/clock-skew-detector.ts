@@ -1,6 +1,7 @@
 /**
  * Decides whether this node may trust its clock for timestamps. Each heartbeat carries its sender's wall clock. A node
  * refuses writes while its time differs by more than the limit from the clocks of most members, including its own.
+ * `README.md` names the cases in which such a majority proves nothing.
  *
  * If the wall clock jumps ahead and is then corrected, the hybrid clock stays ahead. Writes are then refused as well,
  * since peers would ignore their timestamps. Two nodes cannot determine which of their clocks is wrong, so both
@@ -10,13 +11,17 @@
  * wall clock has caught up. The node then accepts writes, but no value expires.
  */
 
+import { largestAgreement } from '../model/clock-agreement.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import { machineMsOf, type Now } from '../protocol/step.ts'
+import { isDialOnly, type Member } from './member-table.ts'
 
 /** Allows for the travel time of a heartbeat when a clock is exactly at the limit. */
 const SLACK_MS = 2_000
 /** A heartbeat older than this says nothing about a peer's clock. */
 const FRESH_MS = 10_000
+/** A measured delay is only a lower bound, and falls further short the longer a line stays saturated. */
+const DELAY_FACTOR = 1.25
 
 export type ClockState = 'ok' | 'ahead' | 'behind' | 'stopped'
 
@@ -27,11 +32,12 @@ export type ClockState = 'ok' | 'ahead' | 'behind' | 'stopped'
 export type ClockDispute = { readonly kind: 'outvoted'; readonly offsetMs: number } | { readonly kind: 'tied' }
 
 interface Offset {
-  /** The peer's clock minus this machine's when the heartbeat arrived; too low by its travel time. */
+  /** The peer's clock minus this machine's when the heartbeat arrived; it can be too low by its travel time. */
   readonly ms: number
   /** The same, relative to this node's time. */
   readonly fromTimeMs: number
   readonly heardMs: number
+  readonly isShop: boolean
 }
 
 /** The advice at the end of a log line or error. Correcting the wall clock does not undo earlier timestamps. */
@@ -58,6 +64,11 @@ export class ClockSkewDetector {
   dispute: ClockDispute | undefined
   /** Whether most clocks have agreed with this node's time, and it has neither lost a link nor been set back since. */
   #wasConfirmed = false
+  /**
+   * This node's timestamps minus its monotonic clock when most clocks last agreed with them, if they did so within half
+   * of the limit. A clock that drifts away loses this confirmation before it reaches the limit.
+   */
+  #confirmedCourseMs: number | undefined
   readonly #limitMs: number
   readonly #offsets = new Map<string, Offset>()
 
@@ -66,9 +77,20 @@ export class ClockSkewDetector {
   }
 
   /** Records the wall clock in a heartbeat that came directly from `peer`. */
-  heard(peer: string, wallMs: number, now: Now): void {
-    const ms = wallMs - Math.floor(machineMsOf(now))
-    this.#offsets.set(peer, { ms, fromTimeMs: wallMs - Math.floor(now.wallMs), heardMs: now.monoMs })
+  heard(peer: string, wallMs: number, now: Now, member?: Pick<Member, 'heartbeat' | 'ages'>): void {
+    const delayMs = Math.max(0, (member?.ages.clockMs(now.monoMs) ?? wallMs) - wallMs)
+    // A delay can explain why a clock seems behind, but must never make it seem ahead.
+    const aheadOf = (ownMs: number): number => {
+      const seemingMs = wallMs - Math.floor(ownMs)
+      return seemingMs >= 0 ? seemingMs : Math.min(0, seemingMs + Math.floor(DELAY_FACTOR * delayMs))
+    }
+    const isShop = member !== undefined && isDialOnly(member.heartbeat)
+    this.#offsets.set(peer, {
+      ms: aheadOf(machineMsOf(now)),
+      fromTimeMs: aheadOf(now.wallMs),
+      heardMs: now.monoMs,
+      isShop,
+    })
   }
 
   /** Whether the heartbeat comes from a clock that is too far behind, or has been delayed for as long. */
@@ -109,18 +131,36 @@ export class ClockSkewDetector {
     const clocksMs = [now.wallMs, ...fresh.map(({ fromTimeMs }) => now.wallMs + fromTimeMs)]
     const tieBreakerMs = fresh.length === 1 ? medianOf(relayedClocksMs) : undefined
     if (tieBreakerMs !== undefined) clocksMs.push(tieBreakerMs)
-    const slower = clocksMs.filter((ms) => stampMs - ms > this.#limitMs).length
-    const faster = clocksMs.filter((ms) => ms - now.wallMs > this.#limitMs && stampMs - ms <= this.#limitMs).length
+    const slower = clocksMs.filter((ms) => stampMs - ms > this.#limitMs)
+    const faster = clocksMs.filter((ms) => ms - now.wallMs > this.#limitMs && stampMs - ms <= this.#limitMs)
+    const agreeing = clocksMs.length - slower.length - faster.length
     const isMost = (count: number): boolean => fresh.length > 0 && count > clocksMs.length / 2
     const isStopped = stampMs - now.wallMs > this.#limitMs
+    // The rule `rival`.
+    const isRival = (contraryMs: readonly number[]): boolean =>
+      tieBreakerMs !== undefined || largestAgreement(contraryMs, this.#limitMs).length > agreeing
+    if (isStopped) {
+      this.#wasConfirmed = false
+      this.#confirmedCourseMs = undefined
+    } else if (isMost(agreeing)) {
+      const close = clocksMs.filter((ms) => Math.abs(stampMs - ms) <= this.#limitMs / 2)
+      this.#wasConfirmed = true
+      this.#confirmedCourseMs = isMost(close.length) ? stampMs - now.monoMs : undefined
+    }
     const former = this.state
-    if (isMost(slower)) this.state = 'ahead'
-    else if (isMost(faster)) this.state = 'behind'
+    if (isMost(slower.length - this.#lateShops(fresh, stampMs, now)) && isRival(slower)) this.state = 'ahead'
+    else if (isMost(faster.length) && isRival(faster)) this.state = 'behind'
     else this.state = isStopped ? 'stopped' : 'ok'
-    if (isStopped) this.#wasConfirmed = false
-    else if (isMost(clocksMs.length - slower - faster)) this.#wasConfirmed = true
-    this.dispute = this.#disputeOf(clocksMs, slower, now)
+    this.dispute = this.#disputeOf(clocksMs, slower.length, now)
     return this.state === former ? undefined : this.state
+  }
+
+  /** The rule `shops`: how many of the clocks that are behind have no vote. */
+  #lateShops(fresh: readonly Offset[], stampMs: number, now: Now): number {
+    const courseMs = this.#confirmedCourseMs
+    const isOnCourse = courseMs !== undefined && stampMs - now.monoMs - courseMs <= this.#limitMs / 2
+    if (!isOnCourse) return 0
+    return fresh.filter(({ isShop, fromTimeMs }) => isShop && stampMs - now.wallMs - fromTimeMs > this.#limitMs).length
   }
 
   #disputeOf(clocksMs: readonly number[], slower: number, now: Now): ClockDispute | undefined {
