@@ -15,6 +15,7 @@ export class Leases {
   readonly #step: (input: Input) => void
   readonly #timers: Timers
   readonly #refusal: () => HearsayError | undefined
+  readonly #quorumTrouble: () => string | undefined
   readonly #calls: WaitingCalls
   #isClosed = false
 
@@ -23,7 +24,9 @@ export class Leases {
     step: (input: Input) => void,
     timers: Timers,
     refusal: () => HearsayError | undefined,
+    quorumTrouble: () => string | undefined,
   ) {
+    this.#quorumTrouble = quorumTrouble
     this.#calls = calls
     this.#step = step
     this.#timers = timers
@@ -82,7 +85,9 @@ export class Leases {
     if (caller === undefined) return
     if (event instanceof Error || event.kind === 'lost') this.#calls.remove('lease', op)
     else if (event.kind === 'held') caller.token = event.token
-    this.#timers.afterTurn(() => caller.listener(event))
+    const isWaiting = !(event instanceof Error) && event.kind === 'waiting'
+    const told = isWaiting ? { ...event, reason: this.#quorumTrouble() } : event
+    this.#timers.afterTurn(() => caller.listener(told))
   }
 
   /**

@@ -150,7 +150,8 @@ export class SessionLeases {
 function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: number): Partial<LeaseReport> {
   if (event instanceof HearsayError) return { number, kind: 'error', code: event.code, message: event.message }
   const { kind } = event
-  if (kind === 'waiting') return { number, kind, holder: event.holder ?? '', isKept: event.isKept }
+  if (kind === 'waiting')
+    return { number, kind, holder: event.holder ?? '', isKept: event.isKept, reason: event.reason }
   if (kind === 'leader') return { number, kind, holder: event.holder ?? '', token: event.token ?? 0 }
   if (kind === 'lost') return { number, kind }
   if (kind === 'saved') return { number, kind, state: toBase64(event.value) }

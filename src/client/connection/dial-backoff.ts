@@ -19,17 +19,21 @@ export const PAUSE_MS_MIN = 100
 const PAUSE_MS_MAX = 5_000
 /** The maximum total delay in one round, so that a client with many addresses soon finds one that works. */
 const ROUND_MS_MAX = 7_000
+/** The same while the client holds a lease; see `lease-cluster.ts`. */
+const URGENT_ROUND_MS_MAX = 1_000
 
 export class DialBackoff {
   readonly #addresses: NodeAddresses
   readonly #rng: Rng
+  readonly #isUrgent: () => boolean
   #failures = 0
   /** The number of dials that may still time out before one gets the longer timeout. */
   #quickDialsLeft: number
 
-  constructor(addresses: NodeAddresses, rng: Rng) {
+  constructor(addresses: NodeAddresses, rng: Rng, isUrgent: () => boolean) {
     this.#addresses = addresses
     this.#rng = rng
+    this.#isUrgent = isUrgent
     this.#quickDialsLeft = addresses.size
   }
 
@@ -63,7 +67,8 @@ export class DialBackoff {
     if (this.#addresses.refusal !== undefined) return PAUSE_MS_MAX * (0.5 + jitter / 2)
     // A failing token function is retried at the same rate, regardless of the number of addresses.
     const size = failed === 'token' ? 1 : this.#addresses.size
-    const longest = Math.max(PAUSE_MS_MIN, Math.min(PAUSE_MS_MAX, ROUND_MS_MAX / size))
+    const roundMs = this.#isUrgent() ? URGENT_ROUND_MS_MAX : ROUND_MS_MAX
+    const longest = Math.max(PAUSE_MS_MIN, Math.min(PAUSE_MS_MAX, roundMs / size))
     return Math.min(longest, PAUSE_MS_MIN * 2 ** Math.min(Math.floor(failures / size), 16)) * (0.5 + jitter / 2)
   }
 }

@@ -66,6 +66,15 @@ export class QuorumRoute {
     return (this.#detours.get(link.url) ?? this.#dial(link.url)).calls
   }
 
+  get homeLink(): ReconnectingLink {
+    return this.#options.home.link
+  }
+
+  /** The hello of the node to which these calls go, while it is connected. */
+  nodeOf(calls: PendingCalls): NodeHello | undefined {
+    return [this.#options.home, ...this.#detours.values()].find((line) => line.calls === calls)?.link.node
+  }
+
   /** The initial delay of the home node. */
   get delay(): InitialDelay {
     return this.#options.home.link.delay

@@ -1,14 +1,17 @@
 /**
  * A client's lease candidates, on the node that `quorum-route.ts` chooses. The client long-polls for events. It
  * measures the remaining lease time from when it sent each poll, so its deadline is never later than the node's. If it
- * loses its node, the lease is no longer renewed, but stays valid until that deadline.
+ * loses its node, the lease is no longer renewed, but stays valid until that deadline, or until the client finds
+ * another cluster.
  */
 
 import { HearsayError } from '../../core/errors.ts'
+import type { OriginId } from '../../core/model/origin.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
 import type { LeaseReport } from '../../wire/client/messages.ts'
 import type { LeaseSource } from '../leases/lease-source.ts'
+import { onOtherCluster } from './lease-cluster.ts'
 import type { PendingCalls } from './pending-calls.ts'
 import type { QuorumRoute } from './quorum-route.ts'
 
@@ -83,6 +86,9 @@ class RemoteLease implements LeaseHandle {
   #failure: HearsayError | undefined
   /** A grant that had expired by the time it arrived. It is reported with the next renewal. */
   #late: Held | undefined
+  /** The founders of the cluster of the candidate's node. */
+  #founders: readonly OriginId[] = []
+  #stopObserving = (): void => {}
 
   constructor(request: LeaseRequest, source: RemoteLeases, listener: LeaseListener) {
     this.#request = request
@@ -118,12 +124,13 @@ class RemoteLease implements LeaseHandle {
     // Without a connection, the node notices by itself that nobody renews the lease.
     const isGone = this.#over.signal.aborted || this.#calls.trouble !== undefined
     const told = isGone ? undefined : this.#send({ kind: 'resignLease', lease: this.#id }).catch(() => {})
-    this.#over.abort()
+    this.abandon()
     return told
   }
 
   /** Stops polling, so the node lets the lease expire. */
   abandon(): void {
+    this.#stopObserving()
     this.#over.abort()
   }
 
@@ -144,9 +151,12 @@ class RemoteLease implements LeaseHandle {
     const question = { kind: 'compete', ...lease, withinMs: Math.floor(withinMs) } as const
     const options = { timeout: withinMs + ANSWER_MS, signal: this.#over.signal }
     this.#hasPolled = true
+    const askedNode = this.#source.route.nodeOf(this.#calls)
     const { report } = await this.#calls.ask(question, 'report', options)
     if (!Array.isArray(report)) throw new HearsayError('ERR_PROTOCOL', 'the node did not answer with a list')
     this.#failure = undefined
+    // The connection may have closed right after its answer.
+    this.#founders = (this.#source.route.nodeOf(this.#calls) ?? askedNode)?.founders ?? []
     // The monotonic clock may stop while the machine is suspended.
     const asleepMs = Math.max(0, clock.wallMs() - sentWallMs - (clock.monoMs() - sentMs))
     for (const one of report as readonly LeaseReport[])
@@ -163,9 +173,18 @@ class RemoteLease implements LeaseHandle {
       event = { ...this.#late, deadlineMs: event.deadlineMs }
       this.#late = undefined
       this.#isHeld = true
+      this.#endWithCluster()
     }
     if (event.kind === 'lost') this.#over.abort()
     this.#listener(event)
+  }
+
+  #endWithCluster(): void {
+    const { route, timers } = this.#source
+    const text = `the lease ${this.#request.name} has ended, because the client has reached a cluster that did not grant it; the nodes may have restarted without their data`
+    const end = (): void => this.#listener(new HearsayError('ERR_LEASE_LOST', text))
+    // The holder may close the client, which must not happen in the middle of its handshake.
+    this.#stopObserving = onOtherCluster(route.homeLink, this.#founders, () => timers.afterTurn(end))
   }
 
   /** Handles a failed poll. A candidate that does not hold the lease starts over, unless the error is permanent. */
@@ -204,7 +223,7 @@ function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
     case 'renewed':
       return { kind, deadlineMs }
     case 'waiting':
-      return { kind, holder: holder || undefined, isKept: report.isKept === true }
+      return { kind, holder: holder || undefined, isKept: report.isKept === true, reason: report.reason }
     case 'leader':
       return { kind, holder: holder || undefined, token: token || undefined }
     case 'saved':

@@ -291,5 +291,6 @@ function lateError(name: string, timeoutMs: number, news: Waiting | undefined): 
     return new HearsayError('ERR_LEASE_HELD', `${news.holder} holds ${name}, and did not release it ${ms}`)
   if (news?.isKept)
     return new HearsayError('ERR_LEASE_HELD', `a former holder may still count on ${name}: it was not free ${ms}`)
-  return new HearsayError('ERR_NO_MAJORITY', `too few voters answered ${ms}`)
+  const reason = news?.reason === undefined ? '' : `; ${news.reason}`
+  return new HearsayError('ERR_NO_MAJORITY', `too few voters answered ${ms}${reason}`)
 }

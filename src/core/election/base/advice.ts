@@ -17,7 +17,7 @@ export const FORGET_RISK: string = `forgetting a member that still runs, while n
 
 /** For operators whose restarted voters are waiting for one that does not return. */
 export const TRUST_DISK_ADVICE =
-  'if the missing voters are gone for good, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'
+  'if the missing voters cannot return soon, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'
 
 /** For a single voter that is down. A node that has restarted since cannot tell whether that voter is automatic. */
 export function onlyVoterAdvice(voter: string): string {
