@@ -6,7 +6,7 @@ import type { WriteRequestOptions } from '../../src/core/model/write-request.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { Effects } from '../../src/core/state/effects.ts'
 import { PendingRecords } from '../../src/core/state/pending-records.ts'
-import { DEFERRED_BYTES_MAX } from '../../src/host/disk/log-flushes.ts'
+import { DEFERRED_BYTES_MAX, IDLE_AFTER_MS, IDLE_FLUSH_MS } from '../../src/host/disk/log-flushes.ts'
 import { HOST_DEFAULTS, type HostOptions } from '../../src/host/host-options.ts'
 import { LogPositions } from '../../src/storage/log/log-positions.ts'
 import { DiskStage, put, textOf } from './disk-stage.ts'
@@ -44,6 +44,34 @@ async function pair(more: Partial<HostOptions> = {}) {
   }
   return { time, author, replica, replicaOperations, acks, write, writeSteadily, pushesSoon }
 }
+
+describe('an idle node', () => {
+  it.each(['always', 'interval'] as const)('writes its log once in ten seconds with fsync %s', async (fsync) => {
+    const { time, replicaOperations } = await pair({ fsync, fsyncIntervalMs: 1_500 })
+    await time.advance(IDLE_AFTER_MS)
+    replicaOperations.length = 0
+    await time.advance(2 * IDLE_FLUSH_MS)
+    expect(replicaOperations.filter((verb) => verb === 'write')).toHaveLength(2)
+  })
+
+  it('acknowledges the next write without delay', async () => {
+    const { time, write, acks } = await pair({ fsync: 'always' })
+    await time.advance(IDLE_AFTER_MS)
+    write('k', ALL)
+    await time.advance(SOON_MS)
+    expect(acks).toEqual([2])
+  })
+
+  it('logs the time when a value expires', async () => {
+    const { time, author, replicaOperations } = await pair({ fsync: 'always' })
+    const ttlMs = IDLE_AFTER_MS + 4 * TICK_MS
+    author.write([{ kind: 'put', key: 'k', value: Buffer.from('v'), ttlMs }], () => {})
+    await time.advance(ttlMs)
+    replicaOperations.length = 0
+    await time.advance(TICK_MS)
+    expect(replicaOperations).toContain('sync')
+  })
+})
 
 describe('a write that waits for other members', () => {
   it.each(['always', 'interval', 'never'] as const)('waits for no timer with fsync %s', async (fsync) => {

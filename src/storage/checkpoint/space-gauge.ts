@@ -4,9 +4,14 @@
  */
 
 import type { Clock, Disk, DiskUsage, Logger } from '../../core/ports.ts'
+import type { CheckpointReserve } from './checkpoint-reserve.ts'
 
 /** The disk space that the manual asks for, in memory limits. A quota may enforce it without showing in `DiskUsage`. */
 const SPACE_IN_MEMORY_LIMITS = 3
+/** What a file system of that size leaves for files. */
+const USABLE_SPACE_IN_MEMORY_LIMITS = 2.5
+/** The log reserves space only if it could use this many times that much, so that most of it remains for others. */
+const SPACE_IN_RESERVES = 8
 /** On a disk that mostly holds other files, free space for this many copies of the log is enough. */
 const FREE_LOG_COPIES = 5
 /** The disk is measured this many times while a segment fills, and also at an interval, because others use it too. */
@@ -18,6 +23,7 @@ interface SpaceGaugeOptions {
   readonly logger: Logger
   readonly clock: Pick<Clock, 'monoMs'>
   readonly segmentBytesMax: number
+  readonly reserve: CheckpointReserve
 }
 
 export class SpaceGauge {
@@ -27,6 +33,8 @@ export class SpaceGauge {
    * starts would begin with a checkpoint.
    */
   #tightFromBytes = Number.POSITIVE_INFINITY
+  /** The log, its reserve and the free space together; `undefined` until the first measurement arrives. */
+  #usableBytes: number | undefined
   #measured: { readonly atMs: number; readonly logBytes: number } | undefined
   #isMeasuring = false
   #hasWarned = false
@@ -40,14 +48,32 @@ export class SpaceGauge {
     return logBytes < Math.min(this.#tightFromBytes, (SPACE_IN_MEMORY_LIMITS * memoryLimitBytes) / 2)
   }
 
+  /**
+   * What keeps the space for a postponed checkpoint from being taken: a `reserve` if one fits beside the peak of the log,
+   * or else the `sizing` of the disk as the manual asks.
+   */
+  safeguard(
+    reserveBytes: number,
+    peakBytes: number,
+    memoryLimitBytes: number,
+  ): 'unknown' | 'reserve' | 'sizing' | 'none' {
+    const usableBytes = this.#usableBytes
+    if (usableBytes === undefined) return 'unknown'
+    const fitsSizing = peakBytes + reserveBytes <= SPACE_IN_MEMORY_LIMITS * memoryLimitBytes
+    if (fitsSizing && usableBytes >= SPACE_IN_RESERVES * reserveBytes) return 'reserve'
+    return usableBytes >= USABLE_SPACE_IN_MEMORY_LIMITS * memoryLimitBytes ? 'sizing' : 'none'
+  }
+
   /** Measures the disk in the background, unless the latest measurement is recent. `logBytes` excludes queued records. */
   refresh(logBytes: number): void {
     if (this.#isMeasuring || this.#isRecent(logBytes)) return
-    const { disk, clock, logger } = this.#options
+    const { disk, clock, logger, reserve } = this.#options
     this.#isMeasuring = true
     this.#measured = { atMs: clock.monoMs(), logBytes }
-    disk.usage((error, usage) => {
+    disk.usage((error, found) => {
+      const usage = found && { usedBytes: found.usedBytes - reserve.bytes, freeBytes: found.freeBytes + reserve.bytes }
       this.#isMeasuring = false
+      this.#usableBytes = usage === undefined ? 0 : logBytes + usage.freeBytes
       this.#tightFromBytes = usage === undefined ? 0 : logBytes + growthBytesMax(usage, logBytes)
       if (error === undefined || this.#hasWarned) return
       this.#hasWarned = true

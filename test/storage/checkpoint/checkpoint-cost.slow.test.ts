@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { systemError } from '../../../sim/disk/standing-fault.ts'
 import { liveEntry } from '../../../src/core/model/entry.ts'
-import type { Disk } from '../../../src/core/ports.ts'
+import { type Disk, RESERVE_NAME } from '../../../src/core/ports.ts'
+import { CHECKPOINT_DRAFT } from '../../../src/storage/format/segment.ts'
 import { bench, close, recordOf, SELF } from '../log-fixture.ts'
 import { type ModelLog, openModel } from '../model-log.ts'
 
@@ -87,6 +88,39 @@ describe.each([2.2, 2.4, 2.6, 2.8, 3.3])('a disk of %f times the data', (factor)
     while (logs.length < 5) logs.push(openWithUsage(usage))
     expect(overwrite(logs, 1)).toBeLessThan(diskBytes)
   })
+})
+
+describe('overwrites continue', () => {
+  it.each([5, 50])('if a neighbour leaves 2.3 times the data of a disk of %d times that', (factor) => {
+    const model = open()
+    model.on.disk.limitRoom(factor * LIVE_BYTES)
+    overwrite([model], 0.4)
+    model.on.time.runUntilIdle()
+    model.on.disk.limitRoom(Math.max(model.on.disk.usedBytes, Math.round(2.3 * LIVE_BYTES)))
+    overwrite([model], 0.5)
+    expect(model.warnings).toEqual([])
+  })
+
+  it.each([2.2, 2.5, 3.4])('under a hidden quota of %f times the data', (factor) => {
+    const model = openWithUsage((done) => done(undefined, { usedBytes: 0, freeBytes: 100 * LIVE_BYTES }))
+    model.on.disk.limitRoom(Math.round(factor * LIVE_BYTES))
+    overwrite([model], 1.5)
+    expect(model.warnings).toEqual([])
+  })
+})
+
+it('the space for checkpoints is reserved only once', () => {
+  const model = open()
+  overwrite([model], 0.5)
+  const written = new Set<string>()
+  model.on.disk.onOperation((verb, name) => void (verb === 'write' && written.add(name)))
+  overwrite([model], 0)
+  expect(written).toContain(CHECKPOINT_DRAFT)
+  expect(written).not.toContain(RESERVE_NAME)
+})
+
+it('a store that only grows reserves no space for a checkpoint', () => {
+  expect(overwrite([open()], 0)).toBeLessThan(1.2 * LIVE_BYTES)
 })
 
 it('a full store leaves some of the documented space for a catch-up, even if the disk reports more', () => {
