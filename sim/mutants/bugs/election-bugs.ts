@@ -8,6 +8,15 @@ const FIRST_LEASES = { checker: 'I28', scenario: 'first-voters' } as const
 
 export const ELECTION_BUGS: readonly Mutant[] = [
   {
+    id: 'lease-outlives-cluster',
+    checker: 'I28',
+    scenario: 'wiped-leases',
+    text: 'A client keeps its lease after it has reached another cluster.',
+    file: 'src/client/connection/lease-cluster.ts',
+    find: '!hasCommon(founders, granters)',
+    replace: 'false',
+  },
+  {
     ...LEASES,
     id: 'vote-not-on-disk',
     rule: 'durable',

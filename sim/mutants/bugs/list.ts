@@ -23,6 +23,7 @@ import { RELAY_BUGS } from './relay-bugs.ts'
 import { REVERT_BUGS } from './revert-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
+import { SKEW_BUGS } from './skew-bugs.ts'
 import { STALENESS_BUGS } from './staleness-bugs.ts'
 import { TOUCH_BUGS } from './touch-bugs.ts'
 import { VALUE_BUGS } from './value-bugs.ts'
@@ -39,6 +40,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   'pushes and stable time': CLAIMS_BUGS,
   'order and clocks': ORDER_BUGS,
   'jumps of clocks': CLOCK_BUGS,
+  'comparison of clocks': SKEW_BUGS,
   touches: TOUCH_BUGS,
   'log and encodings': DISK_BUGS,
   serving: SERVING_BUGS,
