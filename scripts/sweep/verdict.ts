@@ -22,14 +22,13 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   appliedAheadOfCommit: 0.085,
   // The faults leave a clock far ahead in one of nine brisk runs, and a release has four times their usual share.
   refusalAfterWrongClock: 0.065,
-  failedDeviceDisk: 0.05,
+  failedDeviceDisk: 0.03,
   unsavedDeviceChange: 0.04,
   writeOfUnknownRun: 0.04,
   delayHiddenByWrongClock: 0.04,
   agreedExpiryByFastestClock: 0.04,
   shutdownWithoutPeer: 0.035,
   upkeepWhileIdle: 0.035,
-  diskOfDuplicate: 0.03,
   // `full-caches`, `sessions` and `combined` evict merged values on purpose, in about 2 % of all runs.
   evictedElement: 0.03,
   // The plans contain that command: a fifth of the runs of `elections` need it, and a few of `agreed`.

@@ -44,9 +44,13 @@ export class DeviceTruth {
   readonly #copied = new Set<string>()
   /** The deletes that a node has accepted. */
   readonly #deletes: Pick<Write, 'key' | 'atMs'>[] = []
-  /** The devices whose disk has failed, so that a page may not know what an earlier one has sent. */
-  readonly #forgetful = new Set<string>()
+  readonly #mayBeForgotten: (value: string) => boolean
   readonly findings: string[] = []
+
+  /** `mayBeForgotten`: whether a page may not know that this value was sent. It is asked only if a finding depends on it. */
+  constructor(mayBeForgotten: (value: string) => boolean = () => false) {
+    this.#mayBeForgotten = mayBeForgotten
+  }
 
   wrote(
     key: string,
@@ -90,24 +94,16 @@ export class DeviceTruth {
     for (const device of devices) this.#copied.add(`${device} ${value}`)
   }
 
-  forgets(device: string): void {
-    this.#forgetful.add(device)
-  }
-
-  isForgetful(device: string): boolean {
-    return this.#forgetful.has(device)
-  }
-
   told(device: string, conflict: Conflict<string>, isCopied: boolean): void {
     const { key, mine, theirs, kept, maybeApplied, error } = conflict
     if (mine !== undefined) this.#mark(mine, 'isReported')
     if (theirs !== undefined) this.#mark(theirs, 'isReported')
     if (mine === undefined || theirs === undefined || error !== undefined || maybeApplied || isCopied) return
-    if (this.isForgetful(device)) return
     const [own, other] = [this.#writes.get(mine), this.#writes.get(theirs)]
     if (kept === 'mine' && Number(other?.atMs) > Number(own?.atMs) + CONCURRENT_MS)
       this.findings.push(`${mine} of ${device} won over ${theirs}, which was written later`)
-    if (own?.past.has(theirs) === true || other?.past.has(mine) === true)
+    const areOrdered = own?.past.has(theirs) === true || other?.past.has(mine) === true
+    if (areOrdered && ![mine, theirs].some(this.#mayBeForgotten))
       this.findings.push(`${device} reports a conflict of ${mine} and ${theirs} at ${key}, but one had seen the other`)
   }
 
@@ -134,13 +130,14 @@ export class DeviceTruth {
         this.findings.push(`a write that had not seen ${value} of ${author} replaced it, and nobody heard`)
     }
     for (const { value, key, author, seen = '', arrivedMs = 0, isReported } of writes) {
-      if (this.#copied.has(`${author} ${seen}`) || this.isForgetful(author)) continue
+      if (this.#copied.has(`${author} ${seen}`)) continue
       // A device cannot distinguish a deleted value from one that has expired in the meantime.
       const before = writes.filter((other) => other.key === key && Number(other.arrivedMs) < arrivedMs)
       const latest = before.sort((a, b) => Number(a.arrivedMs) - Number(b.arrivedMs)).at(-1)
       if ([this.#writes.get(seen), latest].some((other) => Number(other?.endsMs) < arrivedMs + CONCURRENT_MS)) continue
       const deletedMs = this.#deleted.get(seen) ?? Number.POSITIVE_INFINITY
-      if (isCalm && !isReported && arrivedMs > deletedMs + CONCURRENT_MS)
+      const isBack = isCalm && !isReported && arrivedMs > deletedMs + CONCURRENT_MS
+      if (isBack && ![value, seen].some(this.#mayBeForgotten))
         this.findings.push(`${value} changes ${seen}, which was deleted at ${key}, and is back`)
     }
   }

@@ -125,6 +125,12 @@ export class Device {
     return tab
   }
 
+  /** Whether the disk works, and all pages have loaded it and can save. */
+  get isSaving(): boolean {
+    const isHealthy = ({ isReady, mirror }: Tab): boolean => isReady && mirror.storageError === undefined
+    return this.disk.fault === undefined && this.tabs.every(isHealthy)
+  }
+
   /** The values that only this device has. */
   get unsent(): readonly string[] {
     const changes = [

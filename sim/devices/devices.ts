@@ -19,6 +19,7 @@ import { anyOf } from '../faults/family/draw.ts'
 import type { Program } from '../program/program.ts'
 import { Device, type DeviceEvents, PREFIX, type Tab } from './device.ts'
 import { DeviceTruth } from './device-truth.ts'
+import { DiskFailures, RESAVED_MS } from './disk-failures.ts'
 import { WriteRules } from './write-rules.ts'
 
 /** Every value written to these keys is unique. */
@@ -33,8 +34,6 @@ const BULK_BYTES: readonly number[] = [100, 2_000, 2_000, 2_000, 2_000, 2_000, 2
 const PAUSE_MS = 60
 const AGREE_MS = 60_000
 const DAY_MS = 86_400_000
-/** How long a page may need to save everything again after its storage was emptied. */
-const RESAVED_MS = 3_000
 
 /** `calm`: the nodes are always connected. `lone`: a single server with a lot of data, which is wiped and restored. */
 export type Servers = 'calm' | 'faulty' | 'lone'
@@ -42,8 +41,9 @@ export type Servers = 'calm' | 'faulty' | 'lone'
 export class Devices implements DeviceEvents {
   readonly #cluster: Program
   readonly #servers: Servers
-  readonly #truth = new DeviceTruth()
-  readonly #rules = new WriteRules()
+  readonly #diskFailures = new DiskFailures()
+  readonly #truth = new DeviceTruth((value) => this.#mayBeForgotten(value))
+  readonly #rules = new WriteRules((note) => this.#mayBeForgotten(note.slice(PREFIX.length)))
   readonly #findings: string[] = []
   readonly #lone: SimNode | undefined
   readonly #foreign: SimNode
@@ -98,6 +98,7 @@ export class Devices implements DeviceEvents {
     const total = steps.reduce((sum, [weight]) => sum + weight, 0)
     for (const endMs = cluster.now() + forMs; cluster.now() < endMs; ) {
       await cluster.sleep(cluster.random() * 2 * PAUSE_MS)
+      this.#diskFailures.advance(cluster.now())
       const device = this.#any(this.#devices)
       let roll = cluster.random() * total
       for (const [weight, step] of steps) {
@@ -127,7 +128,8 @@ export class Devices implements DeviceEvents {
     const founders = partsOf(tab.client).link.node?.founders ?? []
     const isAtWiped = this.#undecided.has(device) && hasCommon(founders, this.#lone?.host?.founders ?? [])
     // A page that cannot open its storage does not know which cluster it belongs to.
-    if ((tab.node === this.#foreign.name || isAtWiped) && !this.#truth.isForgetful(device.name))
+    const isAstray = tab.node === this.#foreign.name || isAtWiped
+    if (isAstray && !this.#cluster.exemptions.grant('failedDeviceDisk', this.#diskFailures.isFailing(device)))
       this.#findings.push(`${device.name} sends ${change.key} to another cluster`)
     const cluster = this.#cluster
     const isKept = (version: Version): boolean => cluster.nodes.some((node) => cluster.has(node, version))
@@ -220,6 +222,7 @@ export class Devices implements DeviceEvents {
     const over = `over ${tab.mirror.get(key)}${ttl === undefined ? '' : `, for ${ttl} ms`}`
     this.#cluster.say(`${device.name} writes ${value} at ${key} ${over} in tab ${device.tabs.indexOf(tab)}`)
     this.#rules.changed(device.name, PREFIX + key, this.#cluster.now())
+    this.#diskFailures.willSet(device, key, value)
     this.#unsaved.set(value, tab)
     const forget = (): void => void this.#unsaved.delete(value)
     // After an error the change is saved as soon as `storageError` is gone.
@@ -296,6 +299,10 @@ export class Devices implements DeviceEvents {
     for (const tab of [...device.tabs]) this.#reload(device, tab, node)
   }
 
+  #mayBeForgotten(value: string): boolean {
+    return this.#cluster.exemptions.grant('failedDeviceDisk', this.#diskFailures.affects(value))
+  }
+
   #excuse(value: string): void {
     this.#cluster.exemptions.grant('unsavedDeviceChange')
     this.#truth.excuse(value)
@@ -349,10 +356,8 @@ export class Devices implements DeviceEvents {
     const over = this.#cluster.sleep(this.#cluster.random() * 12_000)
     const hangs = this.#chance(0.3)
     this.#cluster.say(`the disk of ${device.name} ${hangs ? 'hangs' : 'is full'}`)
-    this.#disturbed.add(device)
-    this.#rules.unsure.add(device.name)
-    this.#cluster.exemptions.grant('failedDeviceDisk')
-    this.#truth.forgets(device.name)
+    const notes = [...this.#notes.keys()].filter((key) => this.#notes.get(key) === device)
+    this.#diskFailures.begin(device, notes, this.#cluster.now())
     if (hangs) disk.last = disk.last.then(() => over)
     disk.fault = 'ENOSPC'
     void over.then(() => {
@@ -362,8 +367,7 @@ export class Devices implements DeviceEvents {
   }
 
   #emptyDisk(device: Device): void {
-    const isHealthy = ({ isReady, mirror }: Tab): boolean => isReady && mirror.storageError === undefined
-    if (device.disk.fault !== undefined || !device.tabs.every(isHealthy)) return
+    if (!device.isSaving) return
     const isEmptied = this.#chance(0.7)
     this.#cluster.say(`the browser ${isEmptied ? 'empties' : 'closes'} the storage of ${device.name}`)
     this.#gracesMs.set(device, this.#cluster.now() + RESAVED_MS)
@@ -453,9 +457,10 @@ export class Devices implements DeviceEvents {
       }
     }
     for (const [key, device] of this.#notes) {
+      if (held.has(PREFIX + key)) continue
       // If the device's disk has failed, the only copy of the note may have been lost with the server's data.
-      const mayBeLost = this.#lone !== undefined && this.#truth.isForgetful(device.name)
-      if (!held.has(PREFIX + key) && !mayBeLost) return `the note ${key} of ${device.name} is lost`
+      const mayBeLost = this.#lone !== undefined && this.#mayBeForgotten(key)
+      if (!mayBeLost) return `the note ${key} of ${device.name} is lost`
     }
     return held
   }

@@ -15,7 +15,7 @@ const PATIENCE_MS = 1_900
 
 export class WriteRules {
   readonly findings: string[] = []
-  /** The devices whose clock, disk or server was changed while they were running. */
+  /** The devices whose clock was set, or whose disk or server was replaced, while they were running. */
   readonly unsure: Set<string> = new Set()
   /** Version → the value that an online client wrote. */
   readonly #online = new Map<string, string>()
@@ -26,6 +26,12 @@ export class WriteRules {
   readonly #sentMs = new Map<string, number[]>()
   /** New key that has not been sent yet → the key that the same tab created before it. */
   readonly #unsent = new Map<string, string | undefined>()
+  readonly #mayBeForgotten: (newKey: string) => boolean
+
+  /** `mayBeForgotten` is asked only if a finding depends on it. */
+  constructor(mayBeForgotten: (newKey: string) => boolean) {
+    this.#mayBeForgotten = mayBeForgotten
+  }
 
   wroteOnline({ time, origin }: Version, value: string): void {
     this.#online.set(`${time} ${origin}`, value)
@@ -50,7 +56,7 @@ export class WriteRules {
     const { key, ifVersion } = change
     const text = change.kind === 'put' ? string.decode(change.value) : undefined
     const previous = this.#unsent.get(key)
-    if (isOrdered && previous !== undefined && this.#unsent.has(previous))
+    if (isOrdered && previous !== undefined && this.#unsent.has(previous) && !this.#mayBeForgotten(previous))
       this.findings.push(`${device} sends ${key} before ${previous}, which it had made first`)
     this.#unsent.delete(key)
     const theirs = ifVersion ? this.#online.get(`${ifVersion.time} ${ifVersion.origin}`) : undefined

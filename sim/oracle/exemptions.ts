@@ -26,17 +26,17 @@ const TEXTS = {
   dataOfBothSides:
     'a node exceeds its memory bound for transfers, because it merges the data that both sides of a partition accepted',
   backlogsInOneTransfer: 'a node shows a part of a transfer, because it lacks the memory for the backlogs of two shops',
-  limitNotYetRepeated: 'a node does not apply the limit of a member, because the announcement may have been lost',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
   unsyncedWrite: 'an acknowledged write is missing, because its process ended before the next sync of the interval',
   shutdownWithoutPeer:
-    'a node shuts down with the only copy of a write, because no peer confirmed it within the time limit',
+    'a node shuts down with the only copy of a write, because a fault kept every peer from confirming it in time',
   handOverToCrashedNode:
     'a node shuts down with the only copy of a write, because the peer that confirmed it has crashed',
   logOfFailingDisk: 'a log exceeds its size limit, because its disk is damaged or may have failed a checkpoint',
-  deathAfterDisturbance: 'a running node is declared dead, because a process or the network was disturbed just before',
+  deathAfterDisturbance:
+    'a running node is declared dead, because it, its accuser or the way between them was just disturbed',
   comparisonWithClockAhead:
     'idle nodes compare their entries, because values have expired only on a node whose clock is far ahead',
   upkeepWhileIdle:
@@ -51,11 +51,6 @@ const TEXTS = {
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   writeAtNewMember:
     'the staleness counts a write of a forgotten node only from the meeting with a new member that has it',
-  relayAfterEnvelope:
-    'an idle node outside a mesh still lists its links, because it has needed a relay a few seconds ago',
-  halfOpenLinkAtEnd: 'a node becomes ready a few seconds after the end of the run, when a half-open link has timed out',
-  answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
-  diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
   delayHiddenByWrongClock:
     'the staleness is too low by the delay of the fastest heartbeat, because a clock is or was wrong',
   writeUnknownToAuthor:
@@ -110,14 +105,14 @@ const TEXTS = {
   mirrorBehindSlowLink: 'a mirror lags by more than its age, because its link is slower than the changes',
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
   unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',
-  failedDeviceDisk: 'the conflicts of a device are not checked, because its disk has failed',
+  failedDeviceDisk: 'a device has forgotten what became of a change, or its cluster, because its disk was failing',
 } as const
 
 export type Exemption = keyof typeof TEXTS
 
 export const EXEMPTIONS: Readonly<Record<Exemption, string>> = TEXTS
 
-/** These apply only if a node has believed a wrong clock. A jump that its node has ignored excuses nothing. */
+/** Besides its own condition, each of these requires that a node has believed a wrong clock, and not just ignored it. */
 const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
   'garbageBehindWrongClock',
   'floorByClockAhead',

@@ -21,10 +21,14 @@ export function linkDelayMsMax({ delayMs, sites = [] }: Plan, bytes: number): nu
   return baseMs + Math.max(0, ...lineMs) + Math.max(0, ...hubLineMs)
 }
 
-/** Whether even an idle line may delay a probe beyond its timeout. Grants the exemption if so. */
-export function isLineTooSlow({ plan, ledger }: Scene): boolean {
+/**
+ * Whether even an idle line may delay a probe beyond its timeout. Grants the exemption if so.
+ * With `names`, only the lines of those nodes count.
+ */
+export function isLineTooSlow({ plan, ledger }: Scene, names?: readonly string[]): boolean {
   if (plan.sites === undefined) return false
-  const isLong = 2 * linkDelayMsMax(plan, PROBE_BYTES) >= REPLICA_DEFAULTS.probeTimeoutMs
-  const isNarrow = plan.sites.some(({ bytesPerSecond = BYTES_PER_SECOND_MIN }) => bytesPerSecond < BYTES_PER_SECOND_MIN)
+  const sites = plan.sites.filter(({ nodes }) => names?.some((name) => nodes.includes(name)) ?? true)
+  const isLong = 2 * linkDelayMsMax({ ...plan, sites }, PROBE_BYTES) >= REPLICA_DEFAULTS.probeTimeoutMs
+  const isNarrow = sites.some(({ bytesPerSecond = BYTES_PER_SECOND_MIN }) => bytesPerSecond < BYTES_PER_SECOND_MIN)
   return ledger.exemptions.grant('lineTooSlow', isLong || isNarrow)
 }

@@ -1,6 +1,7 @@
-/** Which voters of a plan may lose promises that they have written to their disks. */
+/** Which voters have lost promises through a fault of the plan, and have not recovered them yet. */
 
-import type { Plan, Step } from '../plan/plan.ts'
+import type { Step } from '../plan/plan.ts'
+import { type Scene, serving } from './checker.ts'
 
 const LOSING_FAULTS: ReadonlySet<string> = new Set([
   'emptyDisk',
@@ -12,7 +13,13 @@ const LOSING_FAULTS: ReadonlySet<string> = new Set([
   'lyingSync',
 ])
 
-export function nodesThatLosePromises({ steps, isDiskless = false }: Plan): ReadonlySet<string> {
+export function votersWithoutPromises({ plan, ledger, nodes }: Scene): readonly string[] {
+  const { steps, isDiskless = false } = plan
   const losesPromises = ({ kind }: Step): boolean => LOSING_FAULTS.has(kind) || (isDiskless && kind === 'crash')
-  return new Set(steps.flatMap((step) => (losesPromises(step) && 'node' in step ? [step.node] : [])))
+  const struck = new Set(steps.flatMap((step) => (losesPromises(step) && 'node' in step ? [step.node] : [])))
+  const lists = Array.from(serving(nodes), ({ replica }) => replica.voting.election.seats.holders)
+  const isListKnown = lists.length > 0 && lists.every((holders) => holders.length > 0)
+  const mayHaveSeat = (name: string): boolean =>
+    isListKnown ? lists.flat().some(({ node }) => node === name) : ledger.voters.has(name)
+  return [...ledger.unrecovered].filter((name) => struck.has(name) && mayHaveSeat(name))
 }

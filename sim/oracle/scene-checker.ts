@@ -1,5 +1,6 @@
 /** The base class of checkers with several jobs. A subclass has a method for each `Checker` event that it handles. */
 
+import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { Violation } from '../history/violation.ts'
 import type { Scene } from './checker.ts'
@@ -16,6 +17,11 @@ export abstract class SceneChecker {
 
   protected nodeOf(name: string): SimNode | undefined {
     return this.scene.nodes.find((node) => node.name === name)
+  }
+
+  /** The replica from which this client has just received a reply or an event. Its process may have ended since. */
+  protected answererOf({ client, node }: { readonly client: string; readonly node: string }): Replica | undefined {
+    return this.scene.machines.find(({ name }) => name === node)?.accepted.get(client)?.host.replica
   }
 
   /** Returns whether the exemption applies, and records it if so. */

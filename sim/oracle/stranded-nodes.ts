@@ -1,5 +1,6 @@
 /** Detects nodes that cannot find their cluster, because the machines that they would dial are gone permanently. */
 
+import type { SimNode } from '../cluster/sim-node.ts'
 import { isShop } from '../network/sites.ts'
 import { type Scene, serving } from './checker.ts'
 
@@ -11,6 +12,12 @@ export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
     if (others.some(({ address }) => node.seeds.includes(address))) return false
     // A node that began alone has no stable time until it has reached a seed.
     const awaitsSeed = replica.stableTime() === undefined
-    return awaitsSeed || others.some(({ name }) => replica.members.get(name)?.status !== 'alive')
+    const isOutOfReach = ({ name, host }: SimNode): boolean => {
+      const member = replica.members.get(name)
+      const canDial =
+        member !== undefined && member.heartbeat.origin === host?.replica.origin && !isShop(plan.sites, name)
+      return member?.status !== 'alive' && !canDial
+    }
+    return awaitsSeed || others.some(isOutOfReach)
   })
 }

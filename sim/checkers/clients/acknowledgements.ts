@@ -18,7 +18,7 @@ interface Disk {
 }
 
 export function acknowledgements(scene: Scene): Checker {
-  const { nodes, ledger, duplicatedNames } = scene
+  const { ledger, duplicates } = scene
   const disks = new Map<string, Disk>()
   /** Process → operation number of a pending write → its requested `ack`. */
   const asked = new WeakMap<object, Map<number, Ack>>()
@@ -50,12 +50,11 @@ export function acknowledgements(scene: Scene): Checker {
           )
         // An `ack` of 1 depends on the fsync mode: I4 checks it.
         if (ack === 1) continue
-        const holders = scene.machines.filter(
-          ({ name }) => (diskOf(name).seen.get(version.origin) ?? 0) >= version.time,
-        )
-        const unread = nodes.filter((node) => duplicatedNames.has(node.name) && !holders.includes(node))
-        const isTooFew = holders.length < acks
-        if (isTooFew && !ledger.exemptions.grant('diskOfDuplicate', holders.length + unread.length >= acks))
+        const isOn = ({ seen }: Disk): boolean => (seen.get(version.origin) ?? 0) >= version.time
+        const isOnDuplicateOf = (name: string): boolean =>
+          [...duplicates].some(([node, own]) => node.nodeName === name && isOn(diskOf(node.name, own)))
+        const holders = scene.machines.filter(({ name }) => isOn(diskOf(name)) || isOnDuplicateOf(name))
+        if (holders.length < acks)
           throw new Violation(
             checker,
             `${name} says that ${acks} disks hold version ${version.time} of ${version.origin}, but ${holders.length} disks hold it`,
@@ -67,13 +66,13 @@ export function acknowledgements(scene: Scene): Checker {
       }
     },
   }
-  const diskOf = (name: string): Disk => {
+  const diskOf = (name: string, source = ledger): Disk => {
     const disk = disks.get(name) ?? { read: 0, seen: new Map<OriginId, number>() }
     disks.set(name, disk)
-    const durable = ledger.durable.get(name) ?? 0
+    const durable = source.durable.get(name) ?? 0
     // A crash may have lost the tail of the log, so reading continues at its new end.
     const from = Math.min(disk.read, durable)
-    const records = ledger.recordsOf(name)
+    const records = source.recordsOf(name)
     for (let at = from; at < durable; at++) {
       const record = records[at]
       if (record !== undefined) addSeen(disk.seen, record)

@@ -3,7 +3,7 @@
  * its node for longer than `ageMs` admits, so in the end it equals its node. A closed mirror keeps its last state.
  */
 
-import { compareWrites, type Entry } from '../../../src/core/model/entry.ts'
+import { compareWrites, type Entry, isExpired } from '../../../src/core/model/entry.ts'
 import { isHiddenKey } from '../../../src/core/model/hidden-key.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Host } from '../../../src/host/host.ts'
@@ -165,13 +165,21 @@ export class Mirrors extends SceneChecker implements Checker {
     state.receivedBytes = client.traffic.receivedBytes
     const inSyncMs = this.scene.world.nowMs - mirror.ageMs
     const source = this.#connections.findLast(({ client, openedMs }) => client === state.name && openedMs < inSyncMs)
-    // The new node need not have the changes of the previous one. The same node may have undone them, which cannot be
-    // determined if it has stopped since.
+    // The new node need not have the changes of the previous one.
     if (source?.host !== state.source?.host) state.missedSinceMs.clear()
-    const isUnverifiable = source !== state.source && !isReadable(source)
-    if (state.missedSinceMs.size > 0 && this.isExempt('answerOfStoppedProcess', isUnverifiable))
-      state.missedSinceMs.clear()
+    else if (source !== state.source && !isReadable(source)) this.#dropUndoneChanges(state)
     state.source = source
+  }
+
+  /** The mirror has been in sync with its process again, which can no longer be asked. Its store shows what it had. */
+  #dropUndoneChanges({ source, mirror, missedSinceMs }: MirrorState): void {
+    if (source?.host === undefined) return
+    const { host, node } = source
+    for (const key of missedSinceMs.keys()) {
+      const held = host.replica.store.held(key)
+      const isVisible = held !== undefined && !isExpired(held, node.readMsOf(host))
+      if (mirror.get(key) === (isVisible ? textOf(held) : undefined)) missedSinceMs.delete(key)
+    }
   }
 
   #compareWithNode(state: MirrorState): void {

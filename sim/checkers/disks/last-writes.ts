@@ -2,7 +2,8 @@
  * I26: a clean shutdown never takes the last copy of a write with it. This covers the node's own acknowledged writes,
  * and those that it has from nodes that shut down before it. While a node that stays can be reached, a copy on another
  * stopping node counts only if it was there when that shutdown began, since that node is then checked for it in turn.
- * A node may stop waiting only if it has no live peer, or after its timeout if a fault may have delayed it.
+ * A node may stop waiting only if it has no live peer, or after its timeout if a fault may have delayed it or
+ * each of the nodes that stay.
  */
 
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
@@ -11,13 +12,19 @@ import { nameOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
+import { siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
+import { concernsPair, faultsOf, isActiveBetween } from '../../oracle/planned-faults.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
 import { isOperation, type Plan } from '../../plan/plan.ts'
 
 /** Within this time a node notices that its peer has crashed, and hands its writes to another one. */
 const CRASH_NOTICED_MS = 10_000
+/** Within this time after a fault or a start, two nodes have a link and each other's writes. */
+const RECOVERED_MS = 12_000
+/** These only start and stop nodes, which the checker sees for itself. */
+const DEPLOYS: ReadonlySet<string> = new Set(['join', 'remove', 'rollingRestart'])
 
 type Seen = ReturnType<typeof seenIn>
 
@@ -31,17 +38,25 @@ interface Stop {
   hasHandedOver: boolean
 }
 
+interface EndedProcess {
+  readonly name: string
+  readonly atMs: number
+  readonly seen: Seen
+  readonly hasHandedOver: boolean
+}
+
 export class LastWrites extends SceneChecker implements Checker {
   readonly id = 'I26'
   readonly rule = 'a node that shuts down cleanly first hands its own and inherited writes to a node that stays'
   readonly handles: Handles = { inputs: ['handOver'], effects: ['done'] }
   readonly #hasOnlyTurnover = hasOnlyTurnover(this.scene.plan)
+  readonly #faults = faultsOf(this.scene.plan).filter(({ kind }) => !DEPLOYS.has(kind))
   /** The shutdowns in progress, by node. */
   readonly #stops = new Map<string, Stop>()
   /** All nodes that have ever begun a shutdown. */
   readonly #authors = new Set<string>()
   /** The processes that have recently ended, and may have confirmed a hand-over before. */
-  #ended: { readonly atMs: number; readonly seen: Seen; readonly hasHandedOver: boolean }[] = []
+  #ended: EndedProcess[] = []
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     const { name } = node
@@ -58,14 +73,15 @@ export class LastWrites extends SceneChecker implements Checker {
     const hasHandedOver = this.#stops.get(name)?.hasHandedOver === true
     this.#stops.delete(name)
     this.#dropOldEnds()
-    this.#ended.push({ atMs: this.scene.world.nowMs, seen: this.#seenBy(name), hasHandedOver })
+    this.#ended.push({ name, atMs: this.scene.world.nowMs, seen: this.#seenBy(name), hasHandedOver })
   }
 
   #check(node: SimNode, stop: Stop, isTimeUp: boolean): void {
     const { nodes, ledger } = this.scene
-    const hasSuccessor = this.#reachesStayingNode(node)
+    const successors = this.#successorsOf(node)
+    const hasSuccessor = successors.length > 0
     const hasPeer = hasSuccessor || node.host?.members().some(({ linked, status }) => linked && status === 'alive')
-    const mayTimeOut = isTimeUp && !(hasSuccessor && this.#hasOnlyTurnover)
+    const mayTimeOut = isTimeUp && successors.every((other) => this.#mayBeDelayed(node, other))
     const vectors = new Map<string, Seen>()
     const keeps = (name: string, write: Entry): boolean => {
       const other = this.#stops.get(name)
@@ -74,7 +90,9 @@ export class LastWrites extends SceneChecker implements Checker {
       return covers(seen, write)
     }
     this.#dropOldEnds()
-    const crashed = this.#ended.filter(({ hasHandedOver }) => !hasSuccessor || !hasHandedOver)
+    const crashed = this.#ended.filter(
+      ({ name, hasHandedOver }) => name !== node.name && !(hasSuccessor && hasHandedOver),
+    )
     for (const write of ledger.promisedWrites(this.#authors)) {
       const author = nameOf(write.origin)
       const isOwed = author === node.name || (hasSuccessor && covers(stop.seen, write))
@@ -89,10 +107,25 @@ export class LastWrites extends SceneChecker implements Checker {
     stop.hasHandedOver = hasSuccessor && !isTimeUp
   }
 
+  /** Whether something may have kept `other` from confirming the writes of a shutdown that has just timed out. */
+  #mayBeDelayed(node: SimNode, other: SimNode): boolean {
+    if (this.#hasOnlyTurnover) return false
+    const { network, plan, programFaults, world } = this.scene
+    const sinceMs = world.nowMs - SHUTDOWN_MS_MAX - RECOVERED_MS
+    const isHindered = ({ name, host, startedMs }: SimNode): boolean => {
+      const hasRoom = host?.isReplicating === true && !host.replica.memory.lacksRoomToCatchUp
+      return !hasRoom || startedMs >= sinceMs || siteOf(plan.sites, name) !== undefined
+    }
+    if ([node, other].some(isHindered) || network.isShut(node.name, other.name)) return true
+    if (programFaults.lastMs !== undefined && programFaults.lastMs >= sinceMs) return true
+    const recent = this.#faults.filter((fault) => isActiveBetween(fault, sinceMs, world.nowMs))
+    return recent.some((fault) => concernsPair(fault, node.name, other.name))
+  }
+
   /** A link is not required, since the node can dial. No peer answers a node that has left, which I21 checks. */
-  #reachesStayingNode({ host }: SimNode): boolean {
-    if (host === undefined || host.replica.membership.forgottenRuns.covers(host.replica.origin)) return false
-    return this.scene.nodes.some((other) => {
+  #successorsOf({ host }: SimNode): readonly SimNode[] {
+    if (host === undefined || host.replica.membership.forgottenRuns.covers(host.replica.origin)) return []
+    return this.scene.nodes.filter((other) => {
       const member = host.replica.members.get(other.name)
       const isHeard = member?.status === 'alive' && member.heardMs > member.knownMs
       return other.isServing && isHeard && member.heartbeat.origin === other.host?.replica.origin

@@ -2,20 +2,22 @@
  * I11: peers soon notice that a node has crashed, and soon notice that it is back, after any network fault. The time
  * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
  * and a partition does not disturb the nodes within one of its sides. Other disturbances are the faults of a program,
- * lines that are too slow for probes, and lines that a user's program saturates.
+ * lines that are too slow for probes, and lines that a user's program saturates. Two nodes of a mesh that keep
+ * their link must not declare each other dead because of a planned fault or a slow line of other nodes.
  *
  * A node that only a slow dial reaches is reachable, so neither a node nor a client may give up such a dial.
  */
 
-import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { Input, Now } from '../../../src/core/protocol/step.ts'
+import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Fault } from '../../faults/index.ts'
 import { isShop } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { isLineTooSlow } from '../../oracle/line-delays.ts'
 import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
+import { concernsPair, faultsOf } from '../../oracle/planned-faults.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
-import { isOperation } from '../../plan/plan.ts'
 
 /** All running peers must notice within this time that a process is down, ms. */
 const GONE_WITHIN_MS = 40_000
@@ -47,27 +49,35 @@ const HARMLESS: ReadonlySet<string> = new Set([
 export class FailureDetection extends SceneChecker implements Checker {
   readonly id = 'I11'
   readonly rule = 'peers soon notice every crash, and never declare a node dead that runs and can be reached'
-  readonly handles: Handles = { effects: ['log'] }
-  readonly #disturbances = this.scene.plan.steps.filter(
-    (step): step is Fault => !isOperation(step) && !isTolerated(step),
-  )
+  readonly #partition = lonePartitionOf(this.scene.plan)
+  /** A node reaches its own verdicts in ticks. Those that it adopts from others are checked only in a lone partition. */
+  readonly handles: Handles = { inputs: this.#partition === undefined ? ['tick'] : ['tick', 'gossip'] }
+  readonly #disturbances = faultsOf(this.scene.plan).filter((fault) => !isTolerated(fault))
   /** Node → its current state (down, joining, serving or paused) and when that state began. */
   readonly #since = new Map<SimNode, { readonly state: string; readonly ms: number }>()
   /** A node and a member → when that node first knew of the member. */
   readonly #metMs = new Map<string, number>()
-  readonly #partition = lonePartitionOf(this.scene.plan)
+  /** A node of a mesh and a peer → since when every sample has found a working link between them. */
+  #linkedMs = new Map<string, number>()
+  /** How many members each process has declared dead by itself. */
+  readonly #verdicts = new WeakMap<Replica, number>()
   /** When a cut, a slow line or the lack of a hub last kept messages from arriving. */
   #cutMs = 0
   #wasLineSlow = false
 
-  stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
-    for (const effect of effects) {
-      if (effect.kind !== 'log' || !effect.text.startsWith('A member is dead')) continue
-      const { member: name } = effect.fields as { readonly member: string }
+  stepped(node: SimNode, now: Now, input: Input): void {
+    const replica = node.host?.replica
+    if (replica === undefined) return
+    const { membersDied } = replica.failureDetector.counters
+    const hasOwnVerdict = membersDied > (this.#verdicts.get(replica) ?? 0)
+    if (input.kind === 'tick' && !hasOwnVerdict) return
+    this.#verdicts.set(replica, membersDied)
+    for (const { name, status, statusChangedMs } of replica.members.values()) {
+      if (status !== 'dead' || statusChangedMs !== now.monoMs) continue
       if (this.#isOnSameSide(node, name))
         throw this.broken(`${node.name} considers ${name} dead, although no fault has come between them`)
-      if (effect.text !== 'A member is dead' || this.nodeOf(name)?.host === undefined) continue
-      const ms = this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS)
+      if (!hasOwnVerdict || this.nodeOf(name)?.host === undefined) continue
+      const ms = Math.max(this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS), this.#undisturbedLinkMs(node, name))
       if (this.isExempt('deathAfterDisturbance', ms <= AFTER_DISTURBANCE_MS)) continue
       const pausedMs = Math.round(this.nodeOf(name)?.pausedMs ?? 0)
       const pause = pausedMs > 0 ? `, apart from the last ${pausedMs} ms, in which ${name} was paused` : ''
@@ -84,6 +94,7 @@ export class FailureDetection extends SceneChecker implements Checker {
     const isSlow = isSaturatedByUser || isLineTooSlow(this.scene)
     this.#wasLineSlow ||= isSlow
     if (isSlow || this.scene.hasProgramStrandedNode) this.#cutMs = world.nowMs
+    this.#linkedMs = new Map(isSaturatedByUser ? [] : this.#workingLinks())
     for (const node of nodes) {
       const state = stateOf(node)
       if (this.#since.get(node)?.state !== state) this.#since.set(node, { state, ms: world.nowMs })
@@ -108,6 +119,27 @@ export class FailureDetection extends SceneChecker implements Checker {
     for (const { from, to, reason } of this.scene.network.abandonedDials.splice(0))
       if (!DIAL_IS_NEEDLESS.includes(reason))
         throw this.broken(`${from} gave up a dial of ${to} that made progress: ${reason}`)
+  }
+
+  *#workingLinks(): Iterable<readonly [pair: string, sinceMs: number]> {
+    const { network, nodes, world } = this.scene
+    for (const { node, replica } of serving(nodes)) {
+      for (const peer of replica.membership.topology.isMesh ? replica.linked : []) {
+        const pair = `${node.name} ${peer}`
+        const works = network.hasOpenLink(peer, node.name) && !network.isShut(node.name, peer)
+        if (works) yield [pair, this.#linkedMs.get(pair) ?? world.nowMs]
+      }
+    }
+  }
+
+  /** How long the two have run and kept their link, without a disturbance of their own. */
+  #undisturbedLinkMs(node: SimNode, name: string): number {
+    const { world, programFaults } = this.scene
+    const linkedMs = this.#linkedMs.get(`${node.name} ${name}`)
+    if (linkedMs === undefined || isLineTooSlow(this.scene, [node.name, name])) return 0
+    const own = this.#disturbances.filter((fault) => fault.atMs <= world.nowMs && concernsPair(fault, node.name, name))
+    const lastMs = Math.max(linkedMs, programFaults.lastMs ?? 0, ...own.map(({ atMs, forMs }) => atMs + forMs))
+    return Math.round(Math.min(this.#msInState(node.name), this.#msInState(name), world.nowMs - lastMs))
   }
 
   /** Whether a planned partition is the only fault so far, and does not separate the two. */

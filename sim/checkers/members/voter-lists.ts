@@ -10,7 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { siteOf } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
-import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
+import { votersWithoutPromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { sharesWrongSecret } from '../../oracle/wrong-secret.ts'
 
@@ -132,7 +132,7 @@ export class VoterLists extends SceneChecker implements Checker {
 
   /** A single voter that has lost its disk cannot vote for its successors, and waits for an operator. */
   #hasLostItsPromises([voter = '']: readonly string[]): boolean {
-    return this.isExempt('votersWithLostDisks', nodesThatLosePromises(this.scene.plan).has(voter))
+    return this.isExempt('votersWithLostDisks', votersWithoutPromises(this.scene).includes(voter))
   }
 
   #mismatchOfAutomatic(names: readonly string[]): string | undefined {

@@ -204,11 +204,16 @@ export class BacklogBound extends SceneChecker implements Checker {
       .reduce((mostMs, leadMs) => (leadMs <= adoptableMs ? Math.max(mostMs, leadMs) : mostMs), 0)
   }
 
-  /** How far a clock has been ahead at a restart so far. That is within the skew limit, so all nodes follow it. */
+  /**
+   * How far a clock has been ahead at a restart so far, if its node believed it. That is within the skew limit, so all
+   * nodes follow it.
+   */
   get #bootAheadMs(): number {
     const { plan, world } = this.scene
     const past = plan.steps.filter(({ atMs }) => atMs <= world.nowMs)
-    return Math.max(0, ...past.map((step) => ('bootClock' in step ? (step.bootClock?.offMs ?? 0) : 0)))
+    const believedMsOf = (step: Step): number =>
+      'bootClock' in step ? Math.min(step.bootClock?.offMs ?? 0, this.nodeOf(step.node)?.clock.aheadMostMs ?? 0) : 0
+    return Math.max(0, ...past.map(believedMsOf))
   }
 
   #checkExcess({ name }: SimNode, replica: Replica, scope: Scope, usage: Usage): void {

@@ -47,6 +47,8 @@ const HISTORY_SHARE = 3 / 16
 const REVISION_BYTES = 132
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
+/** A node repeats the limits to one of its peers after 20 heartbeats, which take at most this long. */
+const REPEAT_MS = 26_000
 /** Faults that cannot make the nodes' data diverge. */
 const SINGLE_HISTORY: ReadonlySet<string> = new Set(['crash', 'slow'])
 
@@ -84,6 +86,10 @@ export class MemoryBounds extends SceneChecker implements Checker {
   #dataBytesMax = 0
   /** The peak size of the union of all nodes' data. It is computed only when a node exceeds the simpler bound. */
   #mergedBytesMax = 0
+  /** The forced indexes that each process had when it was last below its ceiling. */
+  readonly #indexesBelowCeiling = new WeakMap<Replica, readonly object[]>()
+  /** Set while a node lacks the smallest limit: the time by which every peer has repeated it. */
+  #repeatedMs: number | undefined
 
   replayed(node: SimNode): void {
     if (!this.#hasLimits || node.host === undefined) return
@@ -116,19 +122,32 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const replicas = [...serving(this.scene.nodes)]
     const sizes = replicas.map(({ replica: { store } }) => (store.isApplying ? 0 : store.memoryBytes))
     this.#dataBytesMax = Math.max(this.#dataBytesMax, ...sizes)
+    if (this.#repeatedMs !== undefined) this.#checkLimits(this.#repeatedMs)
   }
 
   settled(nodes: readonly SimNode[]): void {
-    if (this.scene.phase !== 'whole') return
+    const { phase, plan, world } = this.scene
+    if (phase !== 'whole') return
+    const wasLossy = plan.steps.some(({ kind }) => LOSSY.has(kind))
+    this.#checkLimits(world.nowMs + (wasLossy ? (nodes.length - 1) * REPEAT_MS : 0))
+  }
+
+  isUndecided(): boolean {
+    return this.#repeatedMs !== undefined
+  }
+
+  #checkLimits(repeatedMs: number): void {
+    const { nodes, world } = this.scene
+    this.#repeatedMs = undefined
     const limits = nodes.map(({ memoryBytesMax }) => memoryBytesMax || Number.POSITIVE_INFINITY)
     const members = new Set(nodes.map(({ name }) => name))
-    const wasLossy = this.scene.plan.steps.some(({ kind }) => LOSSY.has(kind))
     for (const { node, replica } of serving(nodes)) {
       const { bytes } = replica.memory.limits.smallest
       const least = Math.min(...limits.filter((_, at) => mustApplyLimit(nodes[at])))
       const hasOtherMembers = [...replica.members.values()].some(({ name }) => !members.has(name))
       const isTooLow = bytes < Math.min(...limits) && !hasOtherMembers
-      if (isTooLow || (bytes > least && !this.isExempt('limitNotYetRepeated', wasLossy)))
+      if (bytes > least) this.#repeatedMs = repeatedMs
+      if (isTooLow || (bytes > least && world.nowMs >= repeatedMs))
         throw this.broken(`${node.name} applies the limit ${bytes}, but the smallest of the members is ${least}`)
     }
   }
@@ -230,9 +249,12 @@ export class MemoryBounds extends SceneChecker implements Checker {
     // Lifting the limit also removes the ceiling.
     if (ceilingBytes === undefined || memoryBytesMax === 0) return
     const { usedBytes, transferBytes } = replica.memory.report
+    if (usedBytes + transferBytes <= ceilingBytes) this.#indexesBelowCeiling.set(replica, forcedIndexesOf(replica))
     const excessBytes = usedBytes + transferBytes - ceilingBytes - ONE_MORE_BYTES
     if (excessBytes <= 0) return
-    if (this.isExempt('indexOfForcedMarker', excessBytes <= INDEX_BYTES * forcedIndexCountOf(replica))) return
+    const former = this.#indexesBelowCeiling.get(replica) ?? []
+    const added = forcedIndexesOf(replica).filter((index) => !former.includes(index))
+    if (this.isExempt('indexOfForcedMarker', excessBytes <= INDEX_BYTES * added.length)) return
     throw this.broken(
       `${name} uses ${usedBytes} bytes and ${transferBytes} for transfers, and its ceiling is ${ceilingBytes}`,
     )
@@ -269,14 +291,14 @@ function fixedBytesOf(replica: Replica): number {
 }
 
 /**
- * The number of small values that have an index because this node has written a marker for them. Some plans force that
+ * The small values that have an index because this node has written a marker for them. Some plans force that
  * with a low `smallValueEntriesMax`, which users cannot set.
  */
-function forcedIndexCountOf({ values, store, options }: Replica): number {
-  if (options.smallValueEntriesMax >= LISTED_ROWS_MAX) return 0
+function forcedIndexesOf({ values, store, options }: Replica): readonly object[] {
+  if (options.smallValueEntriesMax >= LISTED_ROWS_MAX) return []
   const isOwn = (row: number): boolean => nameOf(store.records.borrowAt(row).origin) === options.name
   const small = [...values.families.indexed()].filter(({ rows }) => rows.size <= LISTED_ROWS_MAX)
-  return small.filter(({ markers }) => markers.some(isOwn)).length
+  return small.filter(({ markers }) => markers.some(isOwn))
 }
 
 /** A node that was already serving when it joined its cluster does not apply a limit below the size of the data. */

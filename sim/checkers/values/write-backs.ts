@@ -13,6 +13,9 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { textOf } from './agreed-history.ts'
 
+/** Queued ranges and restarts of voters can put a range this far ahead of every clock. */
+const RANGE_LEAD_MS = 20_000
+
 interface RequestedRange {
   readonly key: string
   /** HLC. */
@@ -94,8 +97,17 @@ export class WriteBacks {
    * generation of other keys, or when the voter shortens the ranges of a wrong clock.
    */
   #mayBeForgotten({ key, request }: RequestedRange): boolean {
-    const { ledger, limits } = this.#scene
+    const { limits } = this.#scene
     const laterKeys = [...this.#latestRequests].filter(([other, latest]) => other !== key && latest > request)
-    return laterKeys.length >= limits.replica.grantedRangesKept || ledger.exemptions.wasWrongClockBelieved()
+    return laterKeys.length >= limits.replica.grantedRangesKept || this.#wereClocksFarApart
+  }
+
+  /** A voter shortens only ranges that are beyond its skew limit. */
+  get #wereClocksFarApart(): boolean {
+    const { ledger, limits, machines } = this.#scene
+    if (!ledger.exemptions.wasWrongClockBelieved()) return false
+    const aheadMs = Math.max(...machines.map(({ clock }) => clock.aheadMostMs))
+    const behindMs = Math.max(...machines.map(({ clock }) => clock.machineBehindMostMs))
+    return aheadMs + behindMs > limits.replica.maxClockSkewMs - RANGE_LEAD_MS
   }
 }
