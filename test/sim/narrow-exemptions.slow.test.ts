@@ -1,5 +1,8 @@
 /** Each exemption covers the situation that the manual describes, and a checker rejects the similar ones beside it. */
 
+import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
+import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
+import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { describe, expect, it, vi } from 'vitest'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
@@ -35,7 +38,7 @@ function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
 }
 
 describe('I9: a write below a version that was too far ahead for its node', () => {
-  function write(meanwhile: 'nothing' | 'followed' | 'crashed'): void {
+  function write(meanwhile: 'nothing' | 'followed' | 'crashed', caller = 'c1'): void {
     const scene = started()
     const node = scene.node('n1')
     const checker = new Sessions(scene)
@@ -45,6 +48,7 @@ describe('I9: a write below a version that was too far ahead for its node', () =
     const call = { client: 'c1', node: 'n1', outcome: 'ok', calledMs: 4_000, endedMs: 4_000 }
     scene.node('n2').clock.wasWronglyBelieved = true
     checker.ended({ ...call, operation: { kind: 'get', key: 'k' }, entry: ahead } as Call)
+    node.caller = caller
     checker.stepped(node, node.now(), { ...cover, aheadMsMax: 1_000 })
     if (meanwhile === 'followed') checker.stepped(node, node.now(), cover)
     if (meanwhile === 'crashed') checker.crashed(node)
@@ -54,6 +58,10 @@ describe('I9: a write below a version that was too far ahead for its node', () =
 
   it('is excused', () => {
     expect(() => write('nothing')).not.toThrow()
+  })
+
+  it('is not excused if only another client has named that version', () => {
+    expect(() => write('nothing', 'c2')).toThrow(/and then wrote/)
   })
 
   it.each(['followed', 'crashed'] as const)('is not excused once the node has %s', (meanwhile) => {
@@ -98,6 +106,43 @@ it.each([
   vi.spyOn(scene.ledger.shortages, 'nodesAheadWith').mockReturnValue(new Set([early]))
   vi.spyOn(replica.store, 'all').mockReturnValue(isStored ? [former] : [])
   expect(mayLowerMergedVersion(scene.ledger, replica, former)).toBe(isExcused)
+})
+
+it('I18: a read that has waited for its node to start must not return an expired value', () => {
+  const scene = started({ nodes: 1, clients: 1 })
+  const checker = new Expiry(scene)
+  const entry = { ...writeOf(scene, 'n1'), expiresAt: scene.unixMs }
+  const operation = { kind: 'get', key: 'k' }
+  const call = { client: 'c1', node: 'n1', outcome: 'ok', calledMs: 2_999, operation, entry } as Call
+  scene.node('n1').crash('none', false)
+  checker.called(call)
+  scene.node('n1').start()
+  scene.world.run(10_000)
+  expect(() => checker.ended(call)).toThrow(/whose clock was already/)
+})
+
+it('I23: the disk of a duplicate node does not count unless it has the write', () => {
+  const scene = started()
+  const node = scene.node('n1')
+  scene.addDuplicate('n2', () => {})
+  scene.addDuplicate('n3', () => {})
+  vi.spyOn(replicaOf(scene, 'n1').coverage.versionVector, 'covers').mockReturnValue(true)
+  const input: Input = { kind: 'write', op: 1, changes: [], options: { ack: 2 } }
+  const reply: Effect = { kind: 'reply', op: 1, version: writeOf(scene, 'n1', 1), acks: 2, isEnough: true }
+  expect(() => acknowledgements(scene).stepped?.(node, node.now(), input, [reply])).toThrow(/but 0 disks hold it/)
+})
+
+it.each([
+  [true, 'does not know another node', false],
+  [false, 'could dial a node that it considers dead', true],
+])('a node without seeds is stranded (%s) if it %s', (isStranded, _, isKnown) => {
+  const scene = started({ seedCount: 1 })
+  scene.world.run(8_000)
+  scene.remove('n1')
+  const { members } = replicaOf(scene, 'n2')
+  if (isKnown) members.setStatus(members.get('n3') ?? expect.unreachable(), 'dead', '', 0)
+  else members.remove('n3')
+  expect(isAnyStranded(scene)).toBe(isStranded)
 })
 
 describe('I19: a shop that is not ready at the end', () => {

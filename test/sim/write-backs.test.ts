@@ -20,15 +20,17 @@ describe('a write-back', () => {
   const replica = { coverage: { versionVector: new VersionVector([[ORIGIN, VALUE.time]]) } }
   const coordinator = { name: 'n1', host: { replica } } as SimNode
 
-  function newWriteBacks(): WriteBacks {
+  function newWriteBacks(aheadMostMs = 0): WriteBacks {
     const ledger = new Ledger()
     ledger.voters.add('n2')
-    return new WriteBacks({ ledger, limits: SMALL_LIMITS } as Scene)
+    ledger.exemptions.wasWrongClockBelieved = () => aheadMostMs > 0
+    const machines: readonly SimNode[] = [{ clock: { aheadMostMs, machineBehindMostMs: 0 } } as SimNode]
+    return new WriteBacks({ ledger, machines, limits: SMALL_LIMITS } as Scene)
   }
 
   /** Requests one range of each key after the other. Only the first is never released. */
-  function afterRanges(keys: readonly string[]): WriteBacks {
-    const writeBacks = newWriteBacks()
+  function afterRanges(keys: readonly string[], aheadMostMs = 0): WriteBacks {
+    const writeBacks = newWriteBacks(aheadMostMs)
     for (const [attempt, key] of keys.entries()) {
       writeBacks.sent('n1', 'n2', { kind: 'ask', key, attempt, begin: (attempt + 1) * RANGE_LENGTH })
       if (attempt > 0) writeBacks.received('n2', { kind: 'release', key, attempt })
@@ -68,6 +70,13 @@ describe('a write-back', () => {
 
   it('may follow one once the voter can have forgotten its key', () => {
     expect(isAccepted(afterRanges(['other', 'second', 'third', KEY]))).toBe(true)
+  })
+
+  it.each([
+    [true, 120_000],
+    [false, 3_000],
+  ])('may follow one (%s) if a clock was ahead by %i ms', (mayFollow, aheadMs) => {
+    expect(isAccepted(afterRanges(['other', 'second', KEY], aheadMs))).toBe(mayFollow)
   })
 
   it('may follow the restart of a voter', () => {

@@ -10,6 +10,7 @@ import { DEVICE_BUGS } from './device-bugs.ts'
 import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
 import { EXCHANGE_BUGS } from './exchange-bugs.ts'
+import { EXEMPTION_BUGS } from './exemption-bugs.ts'
 import { GET_MANY_BUGS } from './get-many-bugs.ts'
 import { HISTORY_BUGS } from './history-bugs.ts'
 import { MEMORY_BUGS } from './memory-bugs.ts'
@@ -57,6 +58,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   'mirrors and messages': MIRROR_AND_MESSAGE_BUGS,
   writes: WRITING_BUGS,
   'merged values': VALUE_BUGS,
+  exemptions: EXEMPTION_BUGS,
   devices: DEVICE_BUGS,
   boundaries: BOUNDARY_BUGS,
 }

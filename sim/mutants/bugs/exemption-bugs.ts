@@ -1,0 +1,153 @@
+/**
+ * Bugs just outside an exemption. The plan of each has the fault for which its checker makes allowance, but at another
+ * node or time. A bug here is hidden as soon as that allowance grows.
+ */
+
+import type { Mutant } from './mutant.ts'
+
+const SHUTDOWN = 'src/core/lifecycle/shutdown.ts'
+const DETECTOR = 'src/core/membership/failure-detector.ts'
+const VERDICT = "members.setStatus(member, 'dead', '', now.monoMs);"
+
+export const EXEMPTION_BUGS: readonly Mutant[] = [
+  {
+    id: 'stale-reply-before-crash',
+    checker: 'I9',
+    text: 'A client does not wait for its new node, which crashes while its stale reply is in flight.',
+    file: 'src/client/connection/session-guarantees.ts',
+    find: 'if (this.#seen.isEmpty)',
+    replace: 'if (true)',
+  },
+  {
+    id: 'device-reckless-after-failure',
+    checker: 'I31',
+    scenario: 'devices',
+    text: 'Once its storage has failed, a page lets its old changes win over later writes.',
+    file: 'src/offline/change-sender.ts',
+    find: 'time.whenMade(change) > unixMsFromHlc(theirs.time)',
+    replace: '((store.hasFailed && !store.error) || time.whenMade(change) > unixMsFromHlc(theirs.time))',
+    also: [
+      {
+        file: 'src/offline/device-store.ts',
+        find: 'this.changesError = error;',
+        replace: "this.changesError = error; this.hasFailed ||= error?.code === 'ERR_DISK_FULL';",
+      },
+    ],
+  },
+  {
+    id: 'recovered-voter-cannot-help',
+    checker: 'I29',
+    text: 'A voter that has recovered from a lost disk does not help the next one to recover.',
+    file: 'src/core/election/recovery/own-seat.ts',
+    find: "if (message.kind === 'recall')",
+    replace: "if (message.kind === 'recall' && !this.wasEmpty)",
+    also: [
+      {
+        file: 'src/core/election/recovery/own-seat.ts',
+        find: 'const voter = former ??',
+        replace: 'this.wasEmpty = former === undefined; const voter = former ??',
+      },
+    ],
+  },
+  {
+    id: 'shutdown-falls-silent',
+    checker: 'I26',
+    text: 'A stopping node sends nothing more, so its hand-over times out although a healthy peer stays.',
+    file: SHUTDOWN,
+    find: 'this.#op = op;',
+    replace: 'this.#op = op; this.#context.effects.send = () => {};',
+    also: [{ file: 'src/core/state/effects.ts', find: 'if (to.length > 0)', replace: "if (to.length > 0 && body.kind !== 'push')" }],
+  },
+  {
+    id: 'former-run-not-handed-over',
+    checker: 'I26',
+    text: 'A stopping node does not hand over the writes from before its own crash.',
+    file: SHUTDOWN,
+    find: 'latestWrites.toEntries()',
+    replace: 'latestWrites.toEntries().filter(([origin]) => origin === run.origin || nameOf(origin) !== options.name)',
+  },
+  {
+    id: 'death-takes-bystander',
+    checker: 'I11',
+    text: 'A node that finds one member dead silently marks its healthy peers as dead too.',
+    file: DETECTOR,
+    find: VERDICT,
+    replace: `${VERDICT} for (const peer of linked) members.setStatus(members.get(peer), 'dead', '', now.monoMs);`,
+  },
+  {
+    id: 'slow-line-blamed-on-all',
+    checker: 'I11',
+    text: 'A node with a slow line to one peer declares the peers on its fast lines dead.',
+    file: DETECTOR,
+    find: 'this.#indirectProbes.tick(now.monoMs);',
+    replace: `this.#indirectProbes.tick(now.monoMs);
+        for (const [peer, ms] of this.#roundTrips) {
+            if (ms > 100 || this.roundTripMs < 500 || this.counters.probesSent < 20 || this.counters.membersDied > 0) continue;
+            const { members } = this.#context.membership;
+            this.counters.membersDied++;
+            members.setStatus(members.get(peer), 'dead', '', now.monoMs);
+            this.#context.effects.log('warn', { member: peer }, 'A member is dead');
+        }`,
+  },
+  {
+    id: 'limit-never-repeated',
+    checker: 'I33',
+    text: 'A node does not repeat the announcement of a memory limit, which may have been lost.',
+    file: 'src/core/memory/memory-limits.ts',
+    find: 'Number.isInteger(round)',
+    replace: 'false',
+  },
+  {
+    id: 'ceiling-lifted-by-indexes',
+    checker: 'I33',
+    text: 'A node ignores its ceiling once it has merged values, whose markers it wrote long before it was full.',
+    file: 'src/core/memory/memory-guard.ts',
+    find: 'options.memoryCeilingBytes === 0',
+    replace: "options.memoryCeilingBytes === 0 || this.#context.hasHeld('values')",
+  },
+  {
+    id: 'correction-undoes-request',
+    checker: 'I30',
+    text: 'A node that has received a shorter expiry still corrects the fields of the value to the longer one.',
+    file: 'src/core/values/expiry.ts',
+    find: 'for (const { key, expiresAt } of value.allEntries())',
+    replace: `const longestMs = Math.max(...[...value.allEntries()].map(({ expiresAt = 0 }) => expiresAt));
+    for (const { key, expiresAt } of value.allEntries())
+        if (!isClose(longestMs, endMs)) correct(value, key, longestMs); else`,
+  },
+  {
+    id: 'no-checkpoint-after-full-disk',
+    checker: 'I13',
+    text: 'A node whose disk has once been full writes no more checkpoints.',
+    file: 'src/storage/checkpoint/checkpoint-schedule.ts',
+    find: 'if (live >= spareBytes)',
+    replace: 'if ((this.wasFull ||= Number.isFinite(spareBytes)))',
+  },
+  {
+    id: 'expiry-told-at-write',
+    checker: 'I10',
+    text: 'A watch reports a value as expired long before any clock has reached its expiry.',
+    file: 'src/server/watch-feed.ts',
+    find: '(entries) => this.#changed(entries)',
+    replace:
+      "(entries) => this.#changed(entries.map((one) => (one.expiresAt ? { ...one, kind: 'tombstone', value: undefined } : one)))",
+  },
+  {
+    id: 'reset-hides-later-values',
+    checker: 'I9',
+    text: 'After its clock has gone back, a node hides new values that would have expired by its former time.',
+    file: 'src/core/values/visible-entries.ts',
+    find: 'return this.#state.noticeExpired(entry, now()) ? removalEvent',
+    replace: `this.latestMs = Math.max(this.latestMs ?? 0, now().wallMs);
+        if (entry.expiresAt < this.latestMs) return undefined;
+        return this.#state.noticeExpired(entry, now()) ? removalEvent`,
+  },
+  {
+    id: 'floor-by-ignored-boot-clock',
+    checker: 'I34',
+    text: 'A node collects garbage without keeping it, in a cluster that has ignored a wrong clock at a restart.',
+    file: 'src/core/memory/backlog-guard.ts',
+    find: 'Math.min(oldest.time, this.#latest.time)',
+    replace: 'this.#latest.time',
+  },
+]
