@@ -1,16 +1,17 @@
 /** Each exemption covers the situation that the manual describes, and a checker rejects the similar ones beside it. */
 
-import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
-import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
-import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { describe, expect, it, vi } from 'vitest'
+import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
+import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
 import { Progress } from '../../sim/checkers/traffic/progress.ts'
+import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
 import { counterOf } from '../../sim/oracle/exemptions.ts'
+import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
 import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
 import type { Plan } from '../../sim/plan/plan.ts'
 import { Simulation } from '../../sim/run/simulation.ts'
@@ -143,6 +144,27 @@ it.each([
   if (isKnown) members.setStatus(members.get('n3') ?? expect.unreachable(), 'dead', '', 0)
   else members.remove('n3')
   expect(isAnyStranded(scene)).toBe(isStranded)
+})
+
+describe('I32: two first lists of voters in a run without agreed calls', () => {
+  function select(named: string): void {
+    const scene = started({ nodes: 2 })
+    const checker = new AgreedCalls(scene)
+    for (const [at, node] of scene.nodes.entries()) {
+      const seats = { epoch: at + 1, holders: [{ node: node.name, incarnation: 1 }] }
+      const logged = { kind: 'append', record: { kind: 'election', change: { kind: 'seats', seats } } } as never
+      vi.spyOn(replicaOf(scene, node.name).voting.election, 'seats', 'get').mockReturnValue(seats as never)
+      checker.stepped(node, node.now(), { kind: 'nameVoters', nodes: [named] } as never, [logged])
+    }
+  }
+
+  it('are excused if an operator has named one of them', () => {
+    expect(() => select('n2')).not.toThrow()
+  })
+
+  it('are not excused if the nodes have selected both', () => {
+    expect(() => select('n3')).toThrow(/n2 knows the voters n2, and another node n1/)
+  })
 })
 
 describe('I19: a shop that is not ready at the end', () => {

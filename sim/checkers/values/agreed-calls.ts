@@ -32,7 +32,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   readonly rule =
     'all agreed calls of a key fit one order that respects their beginnings and ends, in which a value keeps its version and its lifetime'
   readonly handles: Handles = {
-    inputs: ['agree', 'write', 'agreement'],
+    inputs: ['agree', 'write', 'agreement', 'nameVoters'],
     effects: ['agreed', 'refuse', 'election', 'agreement'],
   }
   readonly #byKey = new Map<string, Call[]>()
@@ -43,6 +43,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
   readonly #voters = new Map<number, string>()
   /** The epochs for which a reconfiguration has installed promises. */
   readonly #successors = new Set<number>()
+  /** The lists that operators have named, each sorted. */
+  readonly #named = new Set<string>()
   #events = 0
   /** The latest time that the hybrid clock of a node has shown in a step of an agreed call, Unix ms. */
   #latestHybridMs = 0
@@ -51,6 +53,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     if (input.kind === 'agree') this.#beginAgreed(node, input, now)
+    else if (input.kind === 'nameVoters') this.#named.add(input.nodes.toSorted().join(', '))
     else if (input.kind === 'write') this.#beginPlain(node, input.changes)
     else if (input.kind === 'message' && input.message.body.kind === 'agreement')
       for (const message of input.message.body.messages) this.#writeBacks.received(node.name, message)
@@ -155,13 +158,19 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (finding !== undefined) throw this.broken(finding)
   }
 
+  /** A user's program can also get a second list by erasing all nodes that know the first. */
+  #mayBeNamedApart(lists: readonly string[]): boolean {
+    const isNamed = (list: string): boolean => this.#named.has(list.split(', ').sort().join(', '))
+    return this.#byKey.size === 0 && (lists.some(isNamed) || this.scene.hasUserProgram)
+  }
+
   #checkFirstVoters({ name, host }: SimNode, change: ElectionChange): void {
     if (change.kind === 'incoming') this.#successors.add(change.epoch)
     const { epoch = 0, holders = [] } = host?.replica.voting.election.seats ?? {}
     if (epoch === 0 || this.#voters.has(epoch) || this.#successors.has(epoch)) return
     const voters = holders.map(({ node }) => node).join(', ')
     const other = [...this.#voters.values()].find((former) => former !== voters)
-    if (other !== undefined && !this.isExempt('votersNamedApart', this.#byKey.size === 0))
+    if (other !== undefined && !this.isExempt('votersNamedApart', this.#mayBeNamedApart([voters, other])))
       throw this.broken(`${name} knows the voters ${voters}, and another node ${other}`)
     this.#voters.set(epoch, voters)
   }

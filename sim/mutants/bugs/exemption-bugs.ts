@@ -56,7 +56,13 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     file: SHUTDOWN,
     find: 'this.#op = op;',
     replace: 'this.#op = op; this.#context.effects.send = () => {};',
-    also: [{ file: 'src/core/state/effects.ts', find: 'if (to.length > 0)', replace: "if (to.length > 0 && body.kind !== 'push')" }],
+    also: [
+      {
+        file: 'src/core/state/effects.ts',
+        find: 'if (to.length > 0)',
+        replace: "if (to.length > 0 && body.kind !== 'push')",
+      },
+    ],
   },
   {
     id: 'former-run-not-handed-over',
