@@ -102,7 +102,8 @@ async function serve(
       return await answerKey(request, client, store, api, options.timers, options.rewrites)
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
-    if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
+    if (route === 'watch')
+      return await answerWatch(request, client, options.storeFor(request.connection), api.reads, options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)
     if (route !== 'metrics') return await views.answer(route, request, client.rights)
     checkStatusRight(client.rights)

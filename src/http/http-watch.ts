@@ -10,11 +10,11 @@
 import { mayReadRange, notAllowed } from '../access/rights.ts'
 import { eventLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import type { Store, Watch, WatchEvent } from '../client/store/store.ts'
-import { NO_CURSOR, parseResumePoint } from '../client/store/watch-resume.ts'
 import { HearsayError } from '../core/errors.ts'
 import { prefixRange } from '../core/model/key-range.ts'
 import type { Timers } from '../core/ports.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
+import { type CursorReads, eventIds, readableResumePoint, resumePointOf } from './event-ids.ts'
 import type { Admitted } from './http-access.ts'
 import { errorLine, SAFE_HEADERS } from './http-error.ts'
 import { checkQuery } from './http-keys.ts'
@@ -30,31 +30,35 @@ const ANSWER = {
   headers: HEADERS,
   isEndless: true,
 } as const
-/** The id of events before the first cursor. Resuming from it restarts the watch with a `reset`. */
-const BEGINNING = '-'
 /** The query parameter used by `EventSource` polyfills, which cannot send the header. */
 const LAST_ID = /^last[-_]?event[-_]?id$/i
 /** With this parameter, polyfills request an initial comment for browsers that buffer the first bytes of a response. */
 const PADDING = 'padding'
 const PADDING_CHARS = 2_048
 
-export function answerWatch(
+export async function answerWatch(
   { query, headers }: HttpRequest,
   client: Admitted,
   store: Pick<Store<Uint8Array>, 'watch'>,
+  reads: CursorReads,
   timers: Pick<Timers, 'after'>,
-): HttpAnswer {
+): Promise<HttpAnswer> {
   const idParameter = [...query.keys()].find((name) => LAST_ID.test(name)) ?? 'lastEventId'
   checkQuery(query, ['prefix', 'from', idParameter, PADDING])
   const prefix = query.get('prefix') ?? ''
-  if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('watching all keys with this prefix')
   const lastId = headers['last-event-id']?.toString() ?? query.get(idParameter)
-  const from = lastId === null ? query.get('from') : readableId(lastId)
-  const watch = store.watch({ prefix, ...(from !== null && { from: from === BEGINNING ? NO_CURSOR : from }) })
+  const id = lastId ?? query.get('from')
+  const from = id === null ? undefined : await resumePointOf(id, reads, timers)
+  // Check only now, because the token may have been revoked during that wait.
+  if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('watching all keys with this prefix')
+  const watch = store.watch({
+    prefix,
+    ...(from !== undefined && { from: lastId === null ? from : readableResumePoint(from) }),
+  })
   const closed = (): void => void watch.return()
   client.follow(closed)
   const padding = query.has(PADDING) ? `:${' '.repeat(PADDING_CHARS)}\n` : ''
-  return { ...ANSWER, body: events(watch, timers, padding), closed }
+  return { ...ANSWER, body: events(watch, eventIds(reads), timers, padding), closed }
 }
 
 /** The response to a transient failure, after which the client reconnects. */
@@ -62,18 +66,9 @@ export function brokenWatch(error: unknown): HttpAnswer {
   return { ...ANSWER, body: brokenBy(error) }
 }
 
-/** An id from another server or version must not make the client fail, so it restarts the watch with the full state. */
-function readableId(id: string): string {
-  try {
-    parseResumePoint(id)
-    return id
-  } catch {
-    return BEGINNING
-  }
-}
-
 async function* events(
   watch: Watch<Uint8Array>,
+  idOf: (cursor: string) => string,
   timers: Pick<Timers, 'after'>,
   padding: string,
 ): AsyncGenerator<string> {
@@ -83,7 +78,7 @@ async function* events(
     // A suspended generator retains its variables. Events are never assigned to one, or an idle watch would retain its
     // last value.
     const arrive = ({ done, value }: IteratorResult<WatchEvent<Uint8Array>>): void => {
-      if (done !== true) arrived.push(eventText(value, watch))
+      if (done !== true) arrived.push(eventText(value, idOf('cursor' in value ? value.cursor : watch.cursor)))
     }
     const awaitEvent = (): Promise<void> => watch.next().then(arrive)
     while (true) {
@@ -100,19 +95,14 @@ async function* events(
   }
 }
 
-function eventText(event: WatchEvent<Uint8Array>, watch: Watch<Uint8Array>): string {
-  const id = 'cursor' in event ? event.cursor : watch.cursor
+function eventText(event: WatchEvent<Uint8Array>, id: string): string {
   const line = eventLine(event, (value) => valueMember(value, jsonLine(value)))
-  return `id: ${idOf(id)}\nevent: ${event.type}\ndata: ${line}\n\n`
+  return `id: ${id}\nevent: ${event.type}\ndata: ${line}\n\n`
 }
 
 async function* brokenBy(error: unknown): AsyncGenerator<string> {
   if (error instanceof HearsayError) yield `event: error\ndata: ${errorLine(error)}\n`
   throw error
-}
-
-function idOf(cursor: string): string {
-  return cursor === NO_CURSOR ? BEGINNING : cursor
 }
 
 /**

@@ -1,8 +1,9 @@
 /** The stream of an idle watch, with a clock that the test moves. */
 
 import { expect, it, vi } from 'vitest'
-import { ALL_RIGHTS } from '../../src/access/rights.ts'
+import { ALL_RIGHTS, NO_RIGHTS } from '../../src/access/rights.ts'
 import type { Store, Watch, WatchEvent } from '../../src/client/store/store.ts'
+import type { CursorReads } from '../../src/http/event-ids.ts'
 import { answerWatch } from '../../src/http/http-watch.ts'
 import type { HttpRequest } from '../../src/transport/http-requests.ts'
 
@@ -26,7 +27,7 @@ it('keep-alives add no callbacks to the pending promise, and lose no event', asy
       return () => {}
     },
   }
-  const body = answerWatch(request, client, store, timers).body as AsyncGenerator<string>
+  const body = (await answerWatch(request, client, store, {} as CursorReads, timers)).body as AsyncGenerator<string>
   for (let count = 0; count < 10; count++) {
     const text = body.next()
     silence()
@@ -37,4 +38,17 @@ it('keep-alives add no callbacks to the pending promise, and lose no event', asy
   await event
   expect((await body.next()).value).toContain('event: ready')
   expect((await body.next()).done).toBe(true)
+})
+
+it('refuses a client that loses its rights while the node catches up with its id', async () => {
+  const client = { rights: ALL_RIGHTS, notReady: undefined, follow: () => {}, close: () => {} }
+  const request = { query: new URLSearchParams({ lastEventId: `~${'0'.repeat(16)}.1.0` }), headers: {} } as HttpRequest
+  const reads = { shortenCursor: vi.fn(), restoreCursor: () => undefined }
+  const after = (_: number, call: () => void): (() => void) => {
+    client.rights = NO_RIGHTS
+    call()
+    return () => {}
+  }
+  const answer = answerWatch(request, client, { watch: vi.fn() }, reads, { after })
+  await expect(answer).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
 })

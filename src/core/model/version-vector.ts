@@ -124,6 +124,13 @@ export class VersionVector {
     return { above, rest: sum.toHex() }
   }
 
+  /** The origins whose `tagOf` is among these. */
+  originsWithTags(tags: Pick<ReadonlySet<number>, 'has'>): readonly OriginId[] {
+    const origins: OriginId[] = []
+    for (const [origin, { a }] of this.#claims) if (tags.has(a >>> 1)) origins.push(origin)
+    return origins
+  }
+
   /** Hash of all entries, 16 hex digits. Equal vectors have equal hashes. */
   hash(): string {
     return this.#closeAndSum().toHex()
@@ -138,6 +145,13 @@ export class VersionVector {
     }
     return sum.toHex()
   }
+}
+
+/** 31 bits of the hash of an origin, which nearly always identify it to a node that knows it. */
+export function tagOf(origin: OriginId): number {
+  const lanes = { a: 0, b: 0 }
+  hashString(origin, lanes)
+  return lanes.a >>> 1
 }
 
 function add(sum: SetHash, { time, a, b }: Claim): void {
