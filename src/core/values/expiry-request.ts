@@ -5,13 +5,13 @@
  */
 
 import { compareVersions, type Entry, isMemo } from '../model/entry.ts'
-import { requestKeyOf, runOf } from '../model/hidden-key.ts'
+import { requestKeyOf } from '../model/hidden-key.ts'
 import { readNaturals, writeNaturals } from '../model/json-text.ts'
 import { lettersOf } from '../model/origin.ts'
 import type { Store } from '../store/store.ts'
 import { type ElementEntries, readCounter } from './counter.ts'
-import { decodeShard } from './counter-shard.ts'
 import { CLOSE_MS, type Expiry, expiryOf, isCorrected, NEVER_MS, NO_EXPIRY } from './expiry-order.ts'
+import { shardOfRun, tallyOf } from './shard-list.ts'
 import type { Value } from './value.ts'
 
 const NO_BYTES = new Uint8Array(0)
@@ -43,8 +43,7 @@ export function expiryOfPlain({ entry, shards }: ElementEntries): Expiry {
   const expiry = expiryOf(entry)
   if (!isCorrected(entry)) return expiry
   const author = lettersOf(entry.renews.origin)
-  const shard = shards.find(({ key }) => runOf(key) === author)
-  const askedAt = shard && decodeShard(shard.value).context?.askedAt
+  const askedAt = shardOfRun(tallyOf(shards).shards, author)?.shard.context?.askedAt
   return askedAt === undefined ? expiry : { askedAt, expiresAt: expiry.expiresAt }
 }
 

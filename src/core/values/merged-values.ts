@@ -57,7 +57,7 @@ export class MergedValues {
     const hasOlderMember = (): boolean => isLacked('elements')
     this.#state = state
     this.#run = run
-    this.indexes = new ValueIndexes(state.store, smallMax, options.evictPrefixes)
+    this.indexes = new ValueIndexes(state.store, smallMax, options.evictPrefixes, options.memoryBytesMax)
     this.families = this.indexes.families
     this.keyCount = new KeyCount(state.store, this.indexes)
     this.#node = {

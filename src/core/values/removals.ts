@@ -1,7 +1,8 @@
 /** Removes elements and resets counts. Each of these writes cancels what its node has seen, and nothing else. */
 
-import { type Counter, type ElementEntries, type RunShard, readCounter, resetOf } from './counter.ts'
+import { type Counter, type ElementEntries, readCounter, resetOf } from './counter.ts'
 import type { Dot, Position } from './counter-shard.ts'
+import type { RunShard } from './shard-list.ts'
 import type { Transaction } from './transaction.ts'
 
 /** The rule `observed`. Returns whether the element existed. */

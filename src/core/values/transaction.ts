@@ -10,11 +10,12 @@ import * as keys from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
-import { type Counter, type ElementEntries, isThere, type RunShard, resetOf } from './counter.ts'
+import { type Counter, type ElementEntries, isThere, resetOf } from './counter.ts'
 import { type CounterShard, decodeShard, encodeShard, type ResetContext } from './counter-shard.ts'
 import { NO_EXPIRY } from './expiry-order.ts'
 import { encodeRequest, requestIn } from './expiry-request.ts'
 import { type End, encodeMarker, isDeleted, type Marker, NO_END } from './markers.ts'
+import { type RunShard, shardOfRun, withShard } from './shard-list.ts'
 import type { Value } from './value.ts'
 
 /** The node that makes a call. */
@@ -194,7 +195,7 @@ export class Transaction {
   /** This run's shard of the element, or a new empty one. */
   ownShard(element: string, { shards }: Counter): RunShard {
     const { run, now } = this
-    const own = shards.find((one) => one.run === run)
+    const own = shardOfRun(shards, run)
     if (own !== undefined) return own
     const key = keys.shardPrefixOf(this.key, element) + run
     return { key, run, shard: { since: now, at: 0, count: 0, context: this.#hiddenReset(key) } }
@@ -257,7 +258,8 @@ export class Transaction {
     if (!isMarker(element)) return this.#isCleared ? NOTHING : this.#storedElement(element)
     const { entries } = this.stored.markers
     if (entries.length === 0) return NOTHING
-    return { entry: undefined, shards: entries.filter(({ key }) => keys.elementOf(key) === element) }
+    const shards = entries.filter(({ key }) => keys.elementOf(key) === element)
+    return { entry: undefined, shards: shards.sort((a, b) => compareKeys(a.key, b.key)) }
   }
 
   #storedElement(element: string): ElementEntries {
@@ -284,11 +286,9 @@ export class Transaction {
   #elementAfter(change: ComputedChange, { entry, shards }: ElementEntries): ElementEntries {
     const { key } = change
     const isShard = key !== this.key && keys.isShardKey(key)
-    const next = this.#entryAfter(change, isShard ? shards.find((one) => one.key === key) : entry)
-    const others = (): LiveEntry[] => shards.filter((one) => one.key !== key)
-    return isShard
-      ? { entry, shards: next === undefined ? others() : [...others(), next].sort((a, b) => compareKeys(a.key, b.key)) }
-      : { entry: next, shards }
+    if (!isShard) return { entry: this.#entryAfter(change, entry), shards }
+    const next = this.#entryAfter(change, shardOfRun(shards, keys.runOf(key)))
+    return { entry, shards: withShard(shards, key, next) }
   }
 
   #updateCount(element: string, before: ElementEntries, after: ElementEntries): void {

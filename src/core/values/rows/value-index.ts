@@ -23,6 +23,7 @@ import { ElementIndex } from './element-index.ts'
 import { ExpiryIndex } from './expiry-index.ts'
 import { type Families, NO_ROW } from './families.ts'
 import { IndexedCollection } from './indexed-collection.ts'
+import type { ShardCache } from './shard-cache.ts'
 import { VersionIndex } from './version-index.ts'
 
 /** Above this many runs, searching the sorted shards is faster than looking up the key of each run. */
@@ -34,6 +35,8 @@ export interface IndexSources {
   readonly families: Families
   /** The score of each row that represents a member of a ranking. */
   readonly scores: RowNumbers
+  /** Without it, every read takes the shards from the store. */
+  readonly shardCache?: ShardCache
 }
 
 /**
@@ -138,15 +141,24 @@ export class ValueIndex implements Value {
       const hidesOthers = markers.hidingId !== this.markers.hidingId
       const hasNothingToShow = markers.hidingId === '' && this.isComplete && this.hiddenCount === 0
       if (hidesOthers && !hasNothingToShow) return false
+      if (hidesOthers || markers.hasEnded || this.markers.hasEnded) this.#sources.shardCache?.dropAll(this)
       this.markers = markers
     }
-    for (const row of this.#expiries.takeExpired(nowMs)) this.update(row, this.#store.records.keyAt(row), 'changed')
+    const expired = this.#expiries.takeExpired(nowMs)
+    for (const row of expired) this.noteChange(this.#store.records.keyAt(row))
+    for (const row of expired) this.update(row, this.#store.records.keyAt(row), 'changed')
     return true
+  }
+
+  /** Call this for all of several changed rows before the first `update`, which also reads the other shards. */
+  noteChange(key: string): void {
+    this.#sources.shardCache?.noteChange(this, key)
   }
 
   /** Indexes a row that may have changed. `key` is its hidden key, and must not be that of a marker. */
   update(row: number, key: string, news: RowUpdate): void {
     const { records } = this.#store
+    this.noteChange(key)
     const held = records.borrowAt(row, key)
     const entry = this.#isVisible(held) ? held : undefined
     this.#versions.note(row, held, records.isUsed(row) && !isUpkeep(held, this.markers))
@@ -230,8 +242,12 @@ export class ValueIndex implements Value {
 
   element(element: string): ElementEntries {
     if (element === '') return { entry: this.#plainEntry(), shards: this.#shardsOf(element) }
-    const entry = this.#store.borrowStored(this.prefix + element)
-    return { entry: this.#isVisible(entry) ? entry : undefined, shards: this.#shardsOf(element) }
+    return { entry: this.visibleEntry(this.prefix + element), shards: this.#shardsOf(element) }
+  }
+
+  visibleEntry(key: string): LiveEntry | undefined {
+    const entry = this.#store.borrowStored(key)
+    return this.#isVisible(entry) ? entry : undefined
   }
 
   elements(): Iterable<string> {
@@ -319,11 +335,17 @@ export class ValueIndex implements Value {
   #shardsOf(element: string): readonly LiveEntry[] {
     const mayHaveShards = element === '' || this.#hasCountedElements
     if (this.#shards.size === 0 || !mayHaveShards) return NO_SHARDS
+    const { shardCache } = this.#sources
+    if (shardCache === undefined || !this.isComplete) return this.#readShards(element)
+    return shardCache.get(this, element) ?? shardCache.offer(this, element, this.#readShards(element), this.#nowMs)
+  }
+
+  #readShards(element: string): readonly LiveEntry[] {
     const prefix = this.prefix + keys.shardsOf(element)
     const shards: LiveEntry[] = []
     for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
-      const entry = this.#store.borrowStored(prefix + run)
-      if (this.#isVisible(entry)) shards.push(entry)
+      const entry = this.visibleEntry(prefix + run)
+      if (entry !== undefined) shards.push(entry)
     }
     return shards
   }

@@ -16,6 +16,7 @@ import type { Value } from '../value.ts'
 import { ArrivedShards } from './arrived-shards.ts'
 import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
 import { ListedValue } from './listed-value.ts'
+import { ShardCache } from './shard-cache.ts'
 import { type IndexSources, ValueIndex } from './value-index.ts'
 
 /** The number of rows that one slice reads, in about 5 ms. */
@@ -48,10 +49,11 @@ export class ValueIndexes {
   #hasBegun = false
 
   /** `smallMax`: a value with more entries is large. */
-  constructor(store: Store, smallMax: number, evictPrefixes: readonly string[] = []) {
+  constructor(store: Store, smallMax: number, evictPrefixes: readonly string[] = [], memoryBytesMax = 0) {
     this.#evictPrefixes = evictPrefixes
     this.families = new Families(store)
-    this.#sources = { store, families: this.families, scores: new RowNumbers(Float64Array) }
+    const shardCache = new ShardCache(memoryBytesMax)
+    this.#sources = { store, families: this.families, scores: new RowNumbers(Float64Array), shardCache }
     this.#smallMax = smallMax
   }
 
@@ -134,6 +136,7 @@ export class ValueIndexes {
     if (changes.length === 0) return
     const changed = new Set(changes.map(({ family }) => family))
     const hiding = [...changed].filter((family) => this.#hidesRows(family))
+    for (const { family, key } of changes) this.#indexes.get(family)?.noteChange(key)
     for (const change of changes) this.#applyChange(change, nowMs)
     for (const family of hiding) this.#showUnhiddenRows(family, nowMs)
     for (const family of changed) {

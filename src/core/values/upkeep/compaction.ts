@@ -4,8 +4,9 @@
  * Concurrent compactions agree, because they include only counts that every member has.
  */
 
-import { type Counter, type RunShard, readCounter, restOf } from '../counter.ts'
+import { type Counter, readCounter } from '../counter.ts'
 import { type Dot, encodeShard, type Position, type ResetContext } from '../counter-shard.ts'
+import { type RunShard, restOf } from '../shard-list.ts'
 import type { Transaction } from '../transaction.ts'
 import { type Horizon, STAMP_SLACK } from './horizon.ts'
 

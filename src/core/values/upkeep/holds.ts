@@ -15,7 +15,7 @@ import { parseJson } from '../../model/json-text.ts'
 import { lettersOf, nameOf, type OriginId } from '../../model/origin.ts'
 import type { ReplicaState } from '../../state/replica-state.ts'
 import { keyBytesOf, readKey } from '../../store/table/key-bytes.ts'
-import type { RunShard } from '../counter.ts'
+import type { RunShard } from '../shard-list.ts'
 import type { Families } from '../rows/families.ts'
 
 /** Holds are stored as elements under the empty key, which clients cannot access. */

@@ -2,7 +2,7 @@
 
 import type { Collection } from '../../model/collection.ts'
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
-import type { RunShard } from '../counter.ts'
+import type { RunShard } from '../shard-list.ts'
 
 /** How far the timestamp of a write may exceed the clock reading used to compute it, in HLC units. */
 export const STAMP_SLACK: number = 4 * HLC_PER_MS
