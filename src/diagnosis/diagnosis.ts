@@ -6,7 +6,14 @@ import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
 import { checkKeyHistory } from './key-history.ts'
-import { checkDisks, checkMembers, checkPastRuns, checkReadiness, checkSeeds } from './members.ts'
+import {
+  checkDisks,
+  checkMembers,
+  checkMemoryOfPastRuns,
+  checkPastRuns,
+  checkReadiness,
+  checkSeeds,
+} from './members.ts'
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
@@ -38,6 +45,7 @@ export function diagnose(
     ...checkDisks(inspections),
     ...checkSlowLinks(inspections),
     ...checkMemory(inspections),
+    ...checkMemoryOfPastRuns(statuses),
     ...checkKeyHistory(statuses),
   ]
   return isForgettingRisky(statuses) ? findings.map(withForgetRisk) : findings

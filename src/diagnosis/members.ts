@@ -3,6 +3,7 @@
 import { SECOND_SET } from '../core/election/base/advice.ts'
 import { adviceOnDial, adviceOnRefusal } from '../core/membership/dial-reasons.ts'
 import { RUNS_MAX } from '../core/membership/forgotten-runs.ts'
+import { size } from '../core/model/byte-size.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
@@ -10,6 +11,12 @@ import { type NodeInspection, sidesOf } from './node-inspection.ts'
 import { byNumber, count, duration, listWords, namesOrCount, statusWord } from './words.ts'
 
 const PAST_RUNS_WARNING_SHARE = 0.75
+/** The heap that one past run needs in the version vectors and among the forgotten runs, measured with the names of pods. */
+const PAST_RUN_BYTES = 600
+/** Past runs do not count as data, so they use up the room that the process has beyond its memory limit. */
+const PAST_RUNS_MEMORY_SHARE = 0.1
+const NEW_CLUSTER =
+  'move the data to a new cluster with `hearsay export` and `hearsay import`, and let short-lived pods be clients'
 
 /** A member that stopped less than this long ago may just be restarting. */
 const RESTART_MS = 10_000
@@ -105,9 +112,26 @@ export function checkPastRuns(inspections: readonly NodeInspection[]): readonly 
   const runs = Math.max(0, ...inspections.map(({ status }) => status.pastRuns ?? 0))
   if (runs < RUNS_MAX * PAST_RUNS_WARNING_SHARE) return []
   const what = `the cluster remembers ${count(runs, 'start')} of nodes, and can remember ${count(RUNS_MAX, 'start')}`
-  const advice =
-    'move the data to a new cluster with `hearsay export` and `hearsay import`, and let short-lived pods be clients'
-  return [findingsOf('members')(runs < RUNS_MAX ? 'warn' : 'fail', what, advice)]
+  return [findingsOf('members')(runs < RUNS_MAX ? 'warn' : 'fail', what, NEW_CLUSTER)]
+}
+
+/** One finding for all nodes whose memory is small for the past runs. */
+export function checkMemoryOfPastRuns(statuses: readonly StatusReport[]): readonly Finding[] {
+  const isShort = ({ pastRuns = 0, memory }: StatusReport): boolean =>
+    pastRuns * PAST_RUN_BYTES >= PAST_RUNS_MEMORY_SHARE * (memory?.ownLimitBytes ?? Number.POSITIVE_INFINITY)
+  const short = statuses.filter(isShort)
+  if (short.length === 0) return []
+  const runs = Math.max(...short.map(({ pastRuns = 0 }) => pastRuns))
+  const names = namesOrCount(short.map(({ name }) => name))
+  const what = `the cluster remembers ${count(runs, 'start')} of nodes, for which ${names} ${byNumber(short, 'needs', 'need')} about ${size(runs * PAST_RUN_BYTES)} in addition to the memory limit`
+  const limit = size((2 * runs * PAST_RUN_BYTES) / PAST_RUNS_MEMORY_SHARE)
+  return [
+    findingsOf('memory')(
+      'warn',
+      what,
+      `provide the memory for a limit of ${limit}, and raise memoryBytesMax if it is set; or ${NEW_CLUSTER}`,
+    ),
+  ]
 }
 
 export function checkDisks(inspections: readonly NodeInspection[]): readonly Finding[] {

@@ -59,8 +59,12 @@ export class PullClaims {
     return { versionVector: versionVector.toEntriesOf(runs), restHash: versionVector.hashWithout(runs), scope }
   }
 
-  /** Returns whether merging this vector keeps the node's own small enough for a message, and logs a warning if not. */
+  /**
+   * Returns whether the node may merge this vector, and logs a warning if not. The limit keeps out only new nodes. A
+   * member would diverge if it refused, and pushes add origins to its vector anyway.
+   */
   checkOriginCount(versionVector: VectorEntries): boolean {
+    if (!this.#context.run.isJoining) return true
     const known = this.#context.state.coverage.versionVector
     let size = known.size
     for (const [origin] of versionVector) if (!known.has(origin)) size++
