@@ -5,6 +5,7 @@ import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
+import { checkHolds } from './holds.ts'
 import { checkKeyHistory } from './key-history.ts'
 import {
   checkDisks,
@@ -34,6 +35,7 @@ export function diagnose(
     ...checkSeeds(inspections),
     ...checkReadiness(inspections),
     ...checkMembers(inspections),
+    ...checkHolds(statuses),
     ...checkRelays(inspections),
     ...checkPastRuns(inspections),
     ...ofVoters,

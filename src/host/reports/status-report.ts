@@ -12,7 +12,7 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
-type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'pastRuns'
+type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'countersAwait' | 'pastRuns'
 type RelayFacts = 'relays' | 'relayedMembers' | 'unreachableMembers' | 'servedPeers'
 type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks' | 'catchUps' | 'keyHistory'
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | RelayFacts | OtherFacts>
@@ -88,6 +88,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     members: counts,
     stalenessFrom: options.stalenessFrom.length === 0 ? undefined : options.stalenessFrom,
     missedMembers: forgetting.minority.missedRuns.map(nameOf).sort(),
+    countersAwait: replica.values.upkeep.holds.endless(members.runs(replica.origin)),
     pastRuns: Math.max(forgottenRuns.size, replica.coverage.versionVector.size),
     relays: routes.relays,
     relayedMembers: [...members.values()].filter(({ name }) => routes.relayTo(name) !== undefined).length,

@@ -1,6 +1,8 @@
 /** The rule `lapse`: dead members without a disk delay the compaction of counters, but do not stop it. */
 
 import { describe, expect, it, vi } from 'vitest'
+import type { StatusReport } from '../../../src/core/protocol/report.ts'
+import { checkHolds } from '../../../src/diagnosis/holds.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { linkAll, passTime, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -102,4 +104,36 @@ it('the upkeep of a counter under a hold costs in proportion to its shards', () 
   }
   const few = lookupsPerShard(3)
   expect(lookupsPerShard(12)).toBeLessThan(1.5 * few)
+})
+
+describe('the advice on holds', () => {
+  function adviceOf({ name, replica }: ReplicaBench, missedMembers: readonly string[] = []): string | undefined {
+    const countersAwait = replica.values.upkeep.holds.endless(replica.members.runs(replica.origin))
+    return checkHolds([{ name, countersAwait, missedMembers } as StatusReport])[0]?.advice
+  }
+
+  function afterDeathOfC(isVolatile: boolean): readonly [ReplicaBench, ReplicaBench] {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { ...replica, isVolatile } })
+    c.change({ kind: 'add', key: 'hits', element: '', by: 1 })
+    run(3, a, b, c)
+    isolate(c, a, b)
+    run(20, a, b)
+    return [a, b]
+  }
+
+  it('names a member with a disk until it is followed', () => {
+    const [a, b] = afterDeathOfC(false)
+    expect(adviceOf(b)).toMatch(/run: hearsay forget c$/)
+    a.command({ kind: 'forget', name: 'c' })
+    run(2, a, b)
+    expect(adviceOf(b)).toBeUndefined()
+  })
+
+  it('omits a hold that expires', () => {
+    expect(adviceOf(afterDeathOfC(true)[0])).toBeUndefined()
+  })
+
+  it('omits a member for which the check of staleness prints the command', () => {
+    expect(adviceOf(afterDeathOfC(false)[0], ['c'])).toBeUndefined()
+  })
 })

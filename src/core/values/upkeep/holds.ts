@@ -15,8 +15,8 @@ import { parseJson } from '../../model/json-text.ts'
 import { lettersOf, nameOf, type OriginId } from '../../model/origin.ts'
 import type { ReplicaState } from '../../state/replica-state.ts'
 import { keyBytesOf, readKey } from '../../store/table/key-bytes.ts'
-import type { RunShard } from '../shard-list.ts'
 import type { Families } from '../rows/families.ts'
+import type { RunShard } from '../shard-list.ts'
 
 /** Holds are stored as elements under the empty key, which clients cannot access. */
 export const HOLDS_KEY = ''
@@ -61,6 +61,16 @@ export class Holds {
     return ({ run, shard }) => shard.since < time && !letters.includes(run)
   }
 
+  /** The names whose holds never expire, sorted. Those with a run in `runs` have returned, which ends a hold too. */
+  endless(runs: readonly OriginId[]): readonly string[] {
+    const { records } = this.#state.store
+    const present = new Set(runs.map(nameOf))
+    const rows = this.#rows().filter((row) => !Number.isFinite(records.expiryAt(row)))
+    return this.#names(rows)
+      .filter((name) => !present.has(name))
+      .sort()
+  }
+
   /** Records that this node has forgotten a member because it was unreachable. */
   forgot({ name, knownRuns, knownRunsTime }: Member, isVolatile: boolean, silenceMs: number): void {
     const key = HOLDS + name
@@ -94,9 +104,9 @@ export class Holds {
     return [...done.map(([name]): ComputedChange => ({ kind: 'removeVersion', key: HOLDS + name })), ...added]
   }
 
-  #names(): readonly string[] {
+  #names(rows: readonly number[] = this.#rows()): readonly string[] {
     const { records } = this.#state.store
-    return this.#rows().map((row) => records.keyAt(row).slice(HOLDS.length))
+    return rows.map((row) => records.keyAt(row).slice(HOLDS.length))
   }
 
   #rows(): readonly number[] {
