@@ -18,6 +18,15 @@ interface Claim {
   b: number
 }
 
+export type VectorView = Pick<VersionVector, 'get' | 'covers'>
+
+/** The period between two views. Only views refer to past periods, so these are freed together. */
+interface Period {
+  /** The origins that have changed in this period, with their times at its beginning. */
+  readonly formerTimes: Map<OriginId, number>
+  next: Period | undefined
+}
+
 export class VersionVector {
   readonly #claims = new Map<OriginId, Claim>()
   /** The hash of all claims except `#open`. */
@@ -25,6 +34,7 @@ export class VersionVector {
   /** The most recently raised claim. It is hashed lazily, because writes of one origin arrive in long sequences. */
   #open: Claim | undefined
   #openOrigin: OriginId | undefined
+  #period: Period | undefined
 
   constructor(entries: VectorEntries = []) {
     this.union(entries)
@@ -48,6 +58,7 @@ export class VersionVector {
     let claim = origin === this.#openOrigin ? this.#open : this.#claims.get(origin)
     // An entry at the birth claims nothing, but would give two equal vectors different hashes.
     if (time <= (claim?.time ?? birthOf(origin))) return false
+    if (origin !== this.#openOrigin) this.#keepForViews(origin)
     if (claim === undefined) {
       claim = { time, a: 0, b: 0 }
       hashString(origin, claim)
@@ -76,10 +87,33 @@ export class VersionVector {
   clamp(origin: OriginId, time: number): void {
     const claim = this.#claims.get(origin)
     if (claim === undefined || claim.time <= time) return
+    this.#keepForViews(origin)
     subtract(this.#closeAndSum(), claim)
     claim.time = time
     if (time <= birthOf(origin)) this.#claims.delete(origin)
     else add(this.#closedSum, claim)
+  }
+
+  #keepForViews(origin: OriginId): void {
+    if (this.#period?.formerTimes.has(origin) === false) this.#period.formerTimes.set(origin, this.get(origin))
+  }
+
+  /** The vector as it is now, without a copy. A view retains all later changes, so it must not outlive its exchange. */
+  view(): VectorView {
+    // `raise` keeps the former time of a claim only when it opens it.
+    this.#closeAndSum()
+    let period: Period = { formerTimes: new Map(), next: undefined }
+    if (this.#period !== undefined) this.#period.next = period
+    this.#period = period
+    const times = new Map<OriginId, number>()
+    const get = (origin: OriginId): number => {
+      while (period.next !== undefined) {
+        for (const [changed, time] of period.formerTimes) if (!times.has(changed)) times.set(changed, time)
+        period = period.next
+      }
+      return times.get(origin) ?? period.formerTimes.get(origin) ?? this.get(origin)
+    }
+    return { get, covers: ({ origin, time }) => get(origin) >= time }
   }
 
   union(entries: VectorEntries): void {
@@ -163,7 +197,7 @@ function subtract(sum: SetHash, { time, a, b }: Claim): void {
 }
 
 /** Reconstructs a peer's version vector from the part that it sent and from `rest`, which is equal on both nodes. */
-export function completedVector(sent: VectorEntries, rest: VersionVector | undefined): Pick<VersionVector, 'get'> {
+export function completedVector(sent: VectorEntries, rest: VectorView | undefined): Pick<VersionVector, 'get'> {
   const claimed = new VersionVector(sent)
   if (rest === undefined) return claimed
   const named = new Set(sent.map(([origin]) => origin))

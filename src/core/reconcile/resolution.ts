@@ -17,7 +17,7 @@ import {
   valueVersionOf,
 } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
-import { completedVector, VersionVector } from '../model/version-vector.ts'
+import { completedVector, type VectorView, type VersionVector } from '../model/version-vector.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
@@ -36,7 +36,7 @@ export interface ResolutionOptions {
   readonly own: StoreSnapshot
   readonly remote: ResponderState
   /** The part of the responder's version vector that its answer leaves out, since this node has the same. */
-  readonly rest: VersionVector | undefined
+  readonly rest: VectorView | undefined
   /** Whether the node is too short of memory to accept any more values. */
   isExhausted(): boolean
 }
@@ -65,7 +65,7 @@ export class Resolution {
   readonly #context: ReplicaContext
   readonly #options: ResolutionOptions
   /** This node's version vector at the instant of its snapshot. */
-  readonly #seenBefore: VersionVector
+  readonly #seenBefore: VectorView
   readonly #remoteVector: Pick<VersionVector, 'get'>
   /** The rows that have received an entry of the responder ahead of the commit. */
   readonly #overriddenRows = new RowSet()
@@ -78,7 +78,7 @@ export class Resolution {
     this.#context = context
     this.#options = options
     this.staging = options.staging
-    this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
+    this.#seenBefore = context.state.coverage.versionVector.view()
     this.#remoteVector = completedVector(options.remote.versionVector, options.rest)
     this.#removals = new Removals(context, options.staging, options.remote.floor)
   }
