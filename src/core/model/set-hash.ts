@@ -40,6 +40,16 @@ export class SetHash {
   a = 0
   b = 0
 
+  static fromHex(hex: string): SetHash {
+    const hash = new SetHash()
+    hash.addHex(hex)
+    return hash
+  }
+
+  equals(other: SetHash): boolean {
+    return this.a === other.a && this.b === other.b
+  }
+
   add(a: number, b: number): void {
     this.a = (this.a + a) | 0
     this.b = (this.b + b) | 0

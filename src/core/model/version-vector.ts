@@ -170,6 +170,14 @@ export class VersionVector {
     return this.#closeAndSum().toHex()
   }
 
+  /** What this origin of the vector would add to the hash if it had this time. */
+  hashOf(origin: OriginId, time: number): SetHash {
+    const sum = new SetHash()
+    const claim = this.#claims.get(origin)
+    if (claim !== undefined && time > birthOf(origin)) add(sum, { ...claim, time })
+    return sum
+  }
+
   /** The hash of the vector without these distinct origins. The cost depends only on their number. */
   hashWithout(origins: Iterable<OriginId>): string {
     const sum = this.#closeAndSum().clone()

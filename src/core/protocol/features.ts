@@ -9,7 +9,8 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
  * `unnominated`, `revocations`, `stopping`, `absences`, `relay`, `resume` and `withdraw` enable additional messages.
- * Without `keyHistory`, it stores revisions, but spends time on them at each tick.
+ * Without `keyHistory`, it stores revisions, but spends time on them at each tick. Without `abridged`, it needs the
+ * whole list of past runs whenever that differs from its own.
  */
 export type Feature =
   | StrictFeature
@@ -27,6 +28,7 @@ export type Feature =
   | 'resume'
   | 'keyHistory'
   | 'withdraw'
+  | 'abridged'
 /** An envelope identifies a feature by its position, so new ones belong at the end. */
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
@@ -44,4 +46,5 @@ export const FEATURES: readonly Feature[] = [
   'resume',
   'keyHistory',
   'withdraw',
+  'abridged',
 ]

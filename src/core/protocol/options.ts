@@ -86,6 +86,8 @@ export interface ReplicaOptions {
   readonly endedShardsMax: number
   /** A merged value with more elements and shards than this is large: markers delete it and set its expiry. */
   readonly smallValueEntriesMax: number
+  /** A list of more runs than this is abridged to the recent ones and a hash of the rest. */
+  readonly wholeListMax: number
   /** A voter remembers the latest timestamp range of at least this many keys, and of at most twice as many. */
   readonly grantedRangesKept: number
   /** The minimum interval between two pushes of this node's writes. With 0, only the rule `gather` delays a push. */

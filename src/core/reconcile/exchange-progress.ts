@@ -9,6 +9,8 @@ export type ExchangeTimeouts = Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'excha
 
 /** A peer that waits for a suspended exchange says so at every tick. After a longer pause, its wait begins again. */
 const CONTEST_PAUSE_MS_MAX = 1_000
+/** A line of 256 kbit/s carries about this much of a vector. */
+const ORIGINS_PER_SECOND = 500
 
 /** Other classes only read the fields. All times are monotonic. */
 export class ExchangeProgress {
@@ -25,6 +27,8 @@ export class ExchangeProgress {
   /** The work of earlier exchanges with this peer that had to give way. */
   #discardedMs = 0
   #retries = 0
+  /** Extends the timeout until the first reply. */
+  #sendingMs = 0
   #contestedSinceMs = 0
   #contestedMs = Number.NEGATIVE_INFINITY
 
@@ -44,8 +48,14 @@ export class ExchangeProgress {
     this.#discardedMs = discardedMs
   }
 
+  /** A first request with this many origins must not be repeated while a slow line still carries it. */
+  allowForRequest(origins: number): void {
+    this.#sendingMs = 1_000 * Math.floor(origins / ORIGINS_PER_SECOND)
+  }
+
   /** A reply has arrived. */
   advance(nowMs: number): void {
+    this.#sendingMs = 0
     this.heardMs = nowMs
     this.#advancedMs = nowMs
     this.#retries = 0
@@ -84,7 +94,7 @@ export class ExchangeProgress {
   tick(nowMs: number): 'wait' | 'retry' | 'abandon' {
     const { exchangeTimeoutMs, exchangeRetriesMax, snapshotTimeoutMs } = this.#timeouts
     if (this.isSuspended) return nowMs - this.#advancedMs > snapshotTimeoutMs ? 'abandon' : 'wait'
-    if (nowMs - this.heardMs < exchangeTimeoutMs) return 'wait'
+    if (nowMs - this.heardMs < exchangeTimeoutMs + this.#sendingMs) return 'wait'
     if (this.#retries >= exchangeRetriesMax) return 'abandon'
     this.#retries++
     this.heardMs = nowMs

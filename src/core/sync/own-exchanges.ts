@@ -7,7 +7,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { Staging } from '../memory/staging.ts'
 import type { Entry } from '../model/entry.ts'
-import type { Estimate, Piece, ReconcileRequest } from '../protocol/message.ts'
+import type { Estimate, Piece, PullClaim, ReconcileRequest } from '../protocol/message.ts'
 import type { ComparisonReply } from '../protocol/reconcile-message.ts'
 import type { CatchUpReport } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
@@ -161,7 +161,7 @@ export class OwnExchanges {
       const { peer, isTentative } = turn
       const claim = this.#claims.forPull(peer)
       effects.send([peer], this.pullRequester.begin(peer, isTentative ? { ...claim, scope: 'few' } : claim, monoMs))
-      this.#noteBegun(peer, transfers.length > 0)
+      this.#noteBegun(peer, claim, transfers.length > 0)
     }
   }
 
@@ -173,14 +173,16 @@ export class OwnExchanges {
     if (reconciliation.transfer?.progress.contest(now.monoMs) === true) this.#giveWay(reconciliation.transfer)
     if (reconciliation.transfer !== undefined) return
     const isBeside = this.transfers.length > 0
-    reconciliation.begin(peer, this.pullRequester.nextId(), this.#claims.forReconciliation(peer), now)
-    this.#noteBegun(peer, isBeside)
+    const claim = this.#claims.forReconciliation(peer)
+    reconciliation.begin(peer, this.pullRequester.nextId(), claim, now)
+    this.#noteBegun(peer, claim, isBeside)
   }
 
-  #noteBegun(peer: string, isBeside: boolean): void {
+  #noteBegun(peer: string, claim: PullClaim, isBeside: boolean): void {
     const transfer = this.transferFrom(peer)
     if (transfer !== undefined && this.#context.isEstablishedPeer(peer)) this.#withEstablished.add(transfer)
     transfer?.progress.replaces(this.#discardedMs.get(peer) ?? 0)
+    transfer?.progress.allowForRequest(claim.versionVector.length)
     if (isBeside) this.#counts.exchangesBeside++
   }
 
@@ -208,7 +210,7 @@ export class OwnExchanges {
     // Another exchange has turned out to bring the same writes.
     if (!isTentative) this.#context.effects.send([from], { kind: 'exchangeEnded', exchange: pull.exchange })
     this.#counts.pullsPostponed++
-    if (pull.claim.restHash === undefined) this.#claims.requireFullVector(from)
+    this.#claims.keepWidth(from)
     this.pullRequester.drop(from)
     this.queue.putBack(from)
   }
@@ -291,13 +293,14 @@ export class OwnExchanges {
     else this.#reconciliation.enqueue(from, 'again')
     this.drop(from)
     this.#counts.pullsWhole++
-    this.#claims.requireFullVector(from)
+    this.#claims.widen(from)
   }
 
   /** Repeats the safety check, since the version vector may have advanced after the pull was sent. */
   receiveReconcileRequest(from: string, { exchange, versionVector, floor }: ReconcileRequest): void {
     if (this.pullRequester.find(from, exchange) === undefined) return
     this.#counts.pullsUnsafe++
+    this.#claims.keepWidth(from)
     this.pullRequester.drop(from)
     const isSafe = versionVector.every(
       ([origin, time]) => this.#context.state.coverage.versionVector.get(origin) >= Math.min(time, floor),
@@ -343,6 +346,7 @@ export class OwnExchanges {
     this.#reconciliation.tick(now)
     const { members } = this.#context.membership
     for (const peer of this.#discardedMs.keys()) if (members.get(peer) === undefined) this.#discardedMs.delete(peer)
+    this.#claims.dropFormerMembers()
     if (this.#commits.isApplying) return
     this.queue.prune((peer) => this.transferFrom(peer) !== undefined || this.#reconciliation.isRequiredWith(peer))
   }

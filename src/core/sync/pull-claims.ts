@@ -1,23 +1,21 @@
 /**
  * The part of a pull that describes this node: its version vector, and which entries it wants. A long vector is
- * shortened to the runs of the members and a hash of the rest.
+ * abridged to the recent runs and a hash of the rest.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { RUNS_MAX } from '../membership/forgotten-runs.ts'
+import { nextWidth } from '../model/change-journal.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import type { PullClaim } from '../protocol/message.ts'
-
-/** Up to this many origins the vector is sent in full, since a shorter one would save little. */
-const FULL_VECTOR_MAX = 64
 
 /** A damaged peer may keep declining to send its salvaged entries. After this many requests, an ordinary pull gets a turn. */
 const SALVAGE_REQUESTS_MAX = 3
 
 export class PullClaims {
   readonly #context: ReplicaContext
-  /** The peers whose version vector differs from this node's for past runs. */
-  readonly #needFullVector = new Set<string>()
+  /** Peer → how many recent changes the latest request to it has named, and how many the next one will. */
+  readonly #widths = new Map<string, { readonly latest: number; next: number }>()
   /** Peer → the number of consecutive pulls that have asked for its salvaged entries. */
   readonly #salvageRequests = new Map<string, number>()
 
@@ -25,14 +23,30 @@ export class PullClaims {
     this.#context = context
   }
 
-  /** The next request to `peer` carries the full vector. */
-  requireFullVector(peer: string): void {
-    this.#needFullVector.add(peer)
+  /** The rule `widen`. An older peer explains no difference, so it gets the whole vector at once. */
+  widen(peer: string): void {
+    const { featureSupport, options } = this.#context
+    const width = this.#widths.get(peer)
+    if (width === undefined) return
+    const explains = featureSupport.has(peer, 'abridged')
+    width.next = explains ? nextWidth(options.wholeListMax, width.latest) : Number.POSITIVE_INFINITY
+  }
+
+  /** The latest request was understood, but must be repeated. */
+  keepWidth(peer: string): void {
+    const width = this.#widths.get(peer)
+    if (width !== undefined) width.next = width.latest
   }
 
   forgetPeer(peer: string): void {
-    this.#needFullVector.delete(peer)
+    this.#widths.delete(peer)
     this.#salvageRequests.delete(peer)
+  }
+
+  /** A member that is reached through a relay has no link whose end would call `forgetPeer`. */
+  dropFormerMembers(): void {
+    const { members } = this.#context.membership
+    for (const peer of this.#widths.keys()) if (members.get(peer) === undefined) this.#widths.delete(peer)
   }
 
   forPull(peer: string): PullClaim {
@@ -50,12 +64,14 @@ export class PullClaims {
   }
 
   forReconciliation(peer: string): PullClaim {
-    const { state, run, membership } = this.#context
+    const { state, run, options } = this.#context
     const { versionVector } = state.coverage
     const scope = run.isJoining ? 'all' : 'missing'
-    if (this.#needFullVector.delete(peer) || versionVector.size <= FULL_VECTOR_MAX)
+    const width = this.#widths.get(peer)?.next ?? 0
+    this.#widths.set(peer, { latest: width, next: 0 })
+    if (versionVector.size <= Math.max(options.wholeListMax, 2 * width))
       return { versionVector: versionVector.toEntries(), restHash: undefined, scope }
-    const runs = membership.members.runs(run.origin)
+    const runs = state.coverage.recentRuns(this.#context.runs(), width)
     return { versionVector: versionVector.toEntriesOf(runs), restHash: versionVector.hashWithout(runs), scope }
   }
 
