@@ -18,12 +18,17 @@ export class StepDispatch {
   readonly #byInput = new Map<string, number>()
   readonly #byEffect = new Map<string, number>()
   #everyStep = 0
+  /** Serves the checkers that do not fit into the masks. */
+  readonly #next: StepDispatch | undefined
 
   constructor(checkers: readonly Checker[]) {
-    for (const checker of checkers) {
+    for (const [at, checker] of checkers.entries()) {
       const { stepped, handles } = checker
       if (stepped === undefined) continue
-      if (this.#stepped.length === CHECKERS_MAX) throw new Error(`more than ${CHECKERS_MAX} checkers judge steps`)
+      if (this.#stepped.length === CHECKERS_MAX) {
+        this.#next = new StepDispatch(checkers.slice(at))
+        break
+      }
       const bit = 1 << (this.#stepped.push(stepped.bind(checker)) - 1)
       if (handles === undefined) this.#everyStep |= bit
       for (const kind of handles?.inputs ?? []) this.#byInput.set(kind, (this.#byInput.get(kind) ?? 0) | bit)
@@ -40,5 +45,6 @@ export class StepDispatch {
       else if (effect.kind === 'send') mask |= this.#byEffect.get(effect.message.body.kind) ?? 0
     }
     for (let at = 0; mask !== 0; mask >>>= 1, at++) if (mask & 1) this.#stepped[at]?.(node, now, input, effects)
+    this.#next?.step(node, now, input, effects)
   }
 }

@@ -33,3 +33,11 @@ it('passes a step to the checkers that handle its input, an effect or a record, 
   expect(heardOf({ kind: 'turn' }, clock)).toEqual(['every step', 'append'])
   expect(heardOf({ kind: 'tick' }, clock, floor)).toEqual(['every step', 'tick', 'floor', 'append', 'tick or ready'])
 })
+
+it('serves more checkers than a mask has bits, in their order', () => {
+  const heard: string[] = []
+  const ids = Array.from({ length: 70 }, (_, at) => `I${at}`)
+  const dispatch = new StepDispatch(ids.map((id) => ({ id, rule: '', stepped: () => heard.push(id) })))
+  dispatch.step(NODE, NOW, { kind: 'turn' }, [])
+  expect(heard).toEqual(ids)
+})

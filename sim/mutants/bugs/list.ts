@@ -1,5 +1,6 @@
 /** All planted bugs. Each checker has at least one, and `npm run sim:mutants` proves that the checker finds it. */
 
+import { ABRIDGING_BUGS } from './abridging-bugs.ts'
 import { AGREEMENT_BUGS } from './agreement-bugs.ts'
 import { AWAY_BUGS } from './away-bugs.ts'
 import { BOUNDARY_BUGS } from './boundary-bugs.ts'
@@ -38,6 +39,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   collection: COLLECTION_BUGS,
   memory: MEMORY_BUGS,
   pulls: EXCHANGE_BUGS,
+  'abridged lists': ABRIDGING_BUGS,
   'pushes and stable time': CLAIMS_BUGS,
   'order and clocks': ORDER_BUGS,
   'jumps of clocks': CLOCK_BUGS,

@@ -1,0 +1,74 @@
+/**
+ * I51: an abridged list of runs has the same effect as the whole list. The checker copies the whole lists of both nodes
+ * and compares them run by run, without any hash.
+ */
+
+import type { OriginId } from '../../../src/core/model/origin.ts'
+import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
+import type { Body, Message } from '../../../src/core/protocol/message.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { Replica } from '../../../src/core/replica.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
+import type { Checker, Handles } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+type Times = ReadonlyMap<OriginId, number>
+
+/** The latest writes of both sides of an exchange. */
+interface Exchange {
+  readonly ofRequester: Times
+  /** At each arrival of the first request, since any of its copies may take the snapshot. */
+  readonly ofResponder: Times[]
+}
+
+export class AbridgedLists extends SceneChecker implements Checker {
+  readonly id = 'I51'
+  readonly rule = 'a list of recent runs with a hash of the rest has the same effect as the whole list'
+  readonly handles: Handles = {
+    inputs: ['pull', 'cellsRequest'],
+    effects: ['pull', 'cellsRequest', 'piece', 'cellsReply'],
+  }
+  /** By id, which is random. */
+  readonly #exchanges = new Map<number, Exchange>()
+
+  stepped({ host }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
+    if (host === undefined) return
+    if (input.kind === 'message') this.#received(host.replica, input.message)
+    for (const effect of effects) if (effect.kind === 'send') this.#sent(host.replica, effect.message.body)
+  }
+
+  #received({ coverage }: Replica, { body }: Message): void {
+    if ((body.kind === 'pull' || body.kind === 'cellsRequest') && body.restHash !== undefined)
+      this.#exchanges.get(body.exchange)?.ofResponder.push(new Map(coverage.latestWrites))
+  }
+
+  #sent(replica: Replica, body: Body): void {
+    const { latestWrites } = replica.coverage
+    switch (body.kind) {
+      case 'pull':
+      case 'cellsRequest':
+        if (body.restHash === undefined) break
+        getOrInsert(this.#exchanges, body.exchange, () => ({ ofRequester: new Map(latestWrites), ofResponder: [] }))
+        break
+      case 'piece':
+        this.#checkAnswer(replica, body.exchange, body.finalState?.latestWrites)
+        break
+      case 'cellsReply':
+        this.#checkAnswer(replica, body.exchange, body.summary?.latestWrites)
+        break
+    }
+  }
+
+  #checkAnswer({ origin }: Replica, id: number, answered: VectorEntries | undefined): void {
+    const exchange = this.#exchanges.get(id)
+    if (exchange === undefined || answered === undefined) return
+    const { ofRequester, ofResponder } = exchange
+    const listed = new Map(answered)
+    const omitted = ofResponder.map((own) =>
+      [...own.keys(), ...ofRequester.keys()].find((run) => !listed.has(run) && own.get(run) !== ofRequester.get(run)),
+    )
+    if (omitted.length > 0 && !omitted.includes(undefined))
+      throw this.broken(`${origin} omits ${omitted[0]} from its answer, although the requester differs in that run`)
+  }
+}

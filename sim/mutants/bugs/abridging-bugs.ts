@@ -1,0 +1,33 @@
+/** Planted bugs in the abridged lists of an old cluster. */
+
+import type { Mutant } from './mutant.ts'
+
+export const ABRIDGING_BUGS: readonly Mutant[] = [
+  {
+    id: 'explained-without-proof',
+    checker: 'I51',
+    text: 'A node accepts an abridged list although undoing its changes has not led to the same hash.',
+    scenario: 'old-clusters',
+    file: 'src/core/model/change-journal.ts',
+    find: 'rest.equals(wanted) ? undone : undefined',
+    replace: 'undone',
+  },
+  {
+    id: 'undone-runs-omitted',
+    checker: 'I51',
+    text: 'A responder finds the runs that the requester has missed, but leaves them out of its answer.',
+    scenario: 'old-clusters',
+    file: 'src/core/state/coverage.ts',
+    find: '[...sent, ...behind]',
+    replace: 'sent',
+  },
+  {
+    id: 'pull-never-widened',
+    checker: 'I3',
+    text: 'A requester whose abridged vector was refused names no further runs.',
+    scenario: 'old-clusters',
+    file: 'src/core/sync/own-exchanges.ts',
+    find: 'this.#claims.widen(from);',
+    replace: 'this.queue.dequeue(from);',
+  },
+]

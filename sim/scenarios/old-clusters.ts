@@ -1,0 +1,22 @@
+/** The scenarios in which many runs end, with nodes that abridge their lists of runs as in an old cluster. */
+
+import { asOld } from '../plan/swarm.ts'
+import { cutOffSite, laggingDeploy } from './absences.ts'
+import { away } from './away.ts'
+import { brisk } from './brisk.ts'
+import { comingAndGoing } from './coming-and-going.ts'
+import type { StoryFamily } from './scenario.ts'
+
+const STORIES: readonly StoryFamily['draw'][] = [
+  away.draw,
+  comingAndGoing.draw,
+  cutOffSite.draw,
+  laggingDeploy.draw,
+  (seed) => ({ ...brisk.draw(seed), features: ['messages'] }),
+]
+
+export const oldClusters: StoryFamily = {
+  name: 'old-clusters',
+  text: 'Nodes restart, leave, return and publish messages, and send each other only their recent runs with a hash of the rest.',
+  draw: (seed) => asOld((STORIES[seed % STORIES.length] ?? away.draw)(seed)),
+}
