@@ -3,9 +3,10 @@
  * and compares them run by run, without any hash.
  */
 
-import type { OriginId } from '../../../src/core/model/origin.ts'
+import { isAbove } from '../../../src/core/membership/forgotten-runs.ts'
+import { nameOf, type OriginId } from '../../../src/core/model/origin.ts'
 import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
-import type { Body, Message } from '../../../src/core/protocol/message.ts'
+import type { Body, ForgottenQuery, Message } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -26,21 +27,24 @@ export class AbridgedLists extends SceneChecker implements Checker {
   readonly id = 'I51'
   readonly rule = 'a list of recent runs with a hash of the rest has the same effect as the whole list'
   readonly handles: Handles = {
-    inputs: ['pull', 'cellsRequest'],
-    effects: ['pull', 'cellsRequest', 'piece', 'cellsReply'],
+    inputs: ['pull', 'cellsRequest', 'forgottenQuery'],
+    effects: ['pull', 'cellsRequest', 'piece', 'cellsReply', 'forgottenQuery'],
   }
   /** By id, which is random. */
   readonly #exchanges = new Map<number, Exchange>()
+  /** The text of an abridged list of forgotten runs → the whole list. */
+  readonly #forgotten = new Map<string, readonly OriginId[]>()
 
   stepped({ host }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     if (host === undefined) return
-    if (input.kind === 'message') this.#received(host.replica, input.message)
+    if (input.kind === 'message') this.#received(host.replica, input.message, effects)
     for (const effect of effects) if (effect.kind === 'send') this.#sent(host.replica, effect.message.body)
   }
 
-  #received({ coverage }: Replica, { body }: Message): void {
+  #received(replica: Replica, { body }: Message, effects: readonly Effect[]): void {
+    if (body.kind === 'forgottenQuery') this.#checkForgotten(replica, body, effects)
     if ((body.kind === 'pull' || body.kind === 'cellsRequest') && body.restHash !== undefined)
-      this.#exchanges.get(body.exchange)?.ofResponder.push(new Map(coverage.latestWrites))
+      this.#exchanges.get(body.exchange)?.ofResponder.push(new Map(replica.coverage.latestWrites))
   }
 
   #sent(replica: Replica, body: Body): void {
@@ -51,6 +55,9 @@ export class AbridgedLists extends SceneChecker implements Checker {
         if (body.restHash === undefined) break
         getOrInsert(this.#exchanges, body.exchange, () => ({ ofRequester: new Map(latestWrites), ofResponder: [] }))
         break
+      case 'forgottenQuery':
+        this.#forgotten.set(textOf(body), body.restHash === undefined ? [] : replica.membership.forgottenRuns.all())
+        break
       case 'piece':
         this.#checkAnswer(replica, body.exchange, body.finalState?.latestWrites)
         break
@@ -58,6 +65,20 @@ export class AbridgedLists extends SceneChecker implements Checker {
         this.#checkAnswer(replica, body.exchange, body.summary?.latestWrites)
         break
     }
+  }
+
+  #checkForgotten({ origin, membership }: Replica, query: ForgottenQuery, effects: readonly Effect[]): void {
+    const ofRequester = this.#forgotten.get(textOf(query))
+    const bodies = effects.flatMap((effect) => (effect.kind === 'send' ? effect.message.body : []))
+    if (ofRequester === undefined || !bodies.some((body) => body.kind === 'forgottenReply' && body.isExplained)) return
+    const sent = bodies.flatMap((body) =>
+      body.kind === 'forgottenRuns' || body.kind === 'missedRuns' ? body.runs : [],
+    )
+    const known = [...ofRequester, ...sent]
+    const isKnown = (run: OriginId): boolean =>
+      known.some((mark) => nameOf(mark) === nameOf(run) && !isAbove(run, mark))
+    const omitted = membership.forgottenRuns.all().find((run) => !isKnown(run))
+    if (omitted !== undefined) throw this.broken(`${origin} omits the forgotten run ${omitted}, which its peer lacks`)
   }
 
   #checkAnswer({ origin }: Replica, id: number, answered: VectorEntries | undefined): void {
@@ -71,4 +92,8 @@ export class AbridgedLists extends SceneChecker implements Checker {
     if (omitted.length > 0 && !omitted.includes(undefined))
       throw this.broken(`${origin} omits ${omitted[0]} from its answer, although the requester differs in that run`)
   }
+}
+
+function textOf({ runs, restHash }: ForgottenQuery): string {
+  return `${runs.join()} ${restHash}`
 }

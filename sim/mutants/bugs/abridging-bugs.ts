@@ -30,4 +30,13 @@ export const ABRIDGING_BUGS: readonly Mutant[] = [
     find: 'this.#claims.widen(from);',
     replace: 'this.queue.dequeue(from);',
   },
+  {
+    id: 'forgotten-suffix-omitted',
+    checker: 'I51',
+    text: 'A node answers an abridged list of forgotten runs without those that it has forgotten since.',
+    scenario: 'old-clusters',
+    file: 'src/core/membership/forgotten-runs.ts',
+    find: '[...behind.keys(), ...outdated]',
+    replace: 'outdated',
+  },
 ]

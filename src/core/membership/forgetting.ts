@@ -1,6 +1,6 @@
 /**
- * Forgets runs, and spreads that knowledge. A node forwards the news of a forgotten member once. The whole list is sent
- * only to a joining node, and to a peer whose hash of it has differed for a while, so a departure costs one name.
+ * Forgets runs, and spreads that knowledge. A node forwards the news of a forgotten member once. The list is shared
+ * only with a joining node, and with a peer whose hash of it has differed for a while, so a departure costs one name.
  */
 
 import { nameOf, type OriginId } from '../model/origin.ts'
@@ -9,13 +9,12 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Effects } from '../state/effects.ts'
 import type { FeatureSupport } from './feature-support.ts'
+import { ForgottenFetches, RUNS_SENT_MAX } from './forgotten-fetches.ts'
 import { ForgottenRuns, isAbove, RUNS_MAX } from './forgotten-runs.ts'
 import { type Member, type MemberTable, silenceOf } from './member-table.ts'
 import { isScaledDown, Minority } from './minority.ts'
 import type { SeedTable } from './seed-table.ts'
 
-/** The maximum number of forgotten runs in one message. */
-const RUNS_SENT_MAX = 4_096
 /** More new runs in one message are a history, of which only the members are news to other peers. */
 const NEWS_MAX = 64
 /** A peer may report a previous hash of this node for this long, because its heartbeat is not renewed at once. */
@@ -25,7 +24,7 @@ const LASTING_DIFFERENCE_MS = 2_000
 const NO_RUNS_HASH = new ForgottenRuns().hash()
 
 interface Parts {
-  readonly options: Pick<ReplicaOptions, 'name' | 'forgetAfterMs'>
+  readonly options: Pick<ReplicaOptions, 'name' | 'forgetAfterMs' | 'wholeListMax' | 'exchangeTimeoutMs'>
   readonly members: MemberTable
   readonly forgottenRuns: ForgottenRuns
   readonly featureSupport: FeatureSupport
@@ -37,6 +36,7 @@ interface Parts {
 
 export class Forgetting {
   readonly minority: Minority
+  readonly fetches: ForgottenFetches
   readonly #parts: Parts
   /** The hashes of the forgotten runs that were replaced since the latest heartbeat. */
   readonly #replacedHashes: string[] = []
@@ -48,6 +48,7 @@ export class Forgetting {
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.fetches = new ForgottenFetches({ ...parts, sendRuns: (peer, runs) => this.#send([peer], runs) })
     this.minority = new Minority(parts.members, parts.effects, parts.options.forgetAfterMs)
   }
 
@@ -103,11 +104,24 @@ export class Forgetting {
 
   linked(peer: string, hello: Heartbeat): void {
     const isNewNode = hello.joining && hello.forgottenHash === NO_RUNS_HASH
-    if (isNewNode) this.#send([peer], this.#parts.forgottenRuns.all())
-    else if (this.#parts.featureSupport.has(peer, 'absences')) this.#send([peer], this.minority.missedRuns)
+    if (isNewNode) this.#shareList(peer)
+    const hasSentList = isNewNode && !this.#offersTo(peer)
+    if (!hasSentList && this.#parts.featureSupport.has(peer, 'absences')) this.#send([peer], this.minority.missedRuns)
+  }
+
+  #offersTo(peer: string): boolean {
+    const { forgottenRuns, options, featureSupport } = this.#parts
+    return forgottenRuns.size > options.wholeListMax && featureSupport.has(peer, 'abridged')
+  }
+
+  #shareList(peer: string): void {
+    const { forgottenRuns, effects } = this.#parts
+    if (this.#offersTo(peer)) effects.send([peer], { kind: 'forgottenOffer', count: forgottenRuns.size })
+    else this.#send([peer], forgottenRuns.all())
   }
 
   forgetPeer(peer: string): void {
+    this.fetches.forgetPeer(peer)
     this.#differsSinceMs.delete(peer)
   }
 
@@ -124,7 +138,7 @@ export class Forgetting {
     for (const peer of chosen) {
       if (nowMs - (this.#differsSinceMs.get(peer) ?? nowMs) < LASTING_DIFFERENCE_MS) continue
       this.#differsSinceMs.delete(peer)
-      this.#send([peer], forgottenRuns.all())
+      this.#shareList(peer)
     }
   }
 

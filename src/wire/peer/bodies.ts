@@ -225,6 +225,9 @@ const BODIES: Rows = {
   ],
   envelope: [44, { to: list(ORIGIN, MEMBERS_MAX, 1), hello: HELLO_FACTS, message: ENCLOSED_MESSAGE }],
   estimate: [45, { exchange: EXCHANGE, bytes: AMOUNT, shares: list(SHARE, SHARES_MAX) }],
+  forgottenOffer: [46, { count: AMOUNT }],
+  forgottenQuery: [47, { runs: list(ORIGIN, MESSAGE_FORGOTTEN_RUNS_MAX), restHash: optional(HASH) }],
+  forgottenReply: [48, { isExplained: BOOLEAN }],
 }
 
 /** `[type, heartbeat, …fields]`. */

@@ -5,12 +5,21 @@ import { seededRng } from '../../../sim/seeded-rng.ts'
 import { FeatureSupport } from '../../../src/core/membership/feature-support.ts'
 import { Membership } from '../../../src/core/membership/membership.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
+import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { Coverage } from '../../../src/core/state/coverage.ts'
 import { Effects } from '../../../src/core/state/effects.ts'
 import { PendingRecords } from '../../../src/core/state/pending-records.ts'
 import { DurabilityQueries } from '../../../src/core/writes/durability-queries.ts'
 
-const options = { name: 'a', address: 'ws://a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
+const options = {
+  ...REPLICA_DEFAULTS,
+  name: 'a',
+  address: 'ws://a',
+  zone: '',
+  forgetAfterMs: 0,
+  rng: seededRng(1),
+  hasSeeds: false,
+}
 
 it('a query that arrives before its write triggers one fsync when the write arrives', () => {
   const effects = new Effects(new PendingRecords())
