@@ -28,10 +28,22 @@ export class AbridgedLists extends SceneChecker implements Checker {
   readonly rule = 'a list of recent runs with a hash of the rest has the same effect as the whole list'
   readonly handles: Handles = {
     inputs: ['pull', 'cellsRequest', 'forgottenQuery'],
-    effects: ['pull', 'cellsRequest', 'piece', 'cellsReply', 'forgottenQuery'],
+    effects: [
+      'pull',
+      'cellsRequest',
+      'piece',
+      'cellsReply',
+      'forgottenQuery',
+      'abridgedQuery',
+      'durabilityQuery',
+      'durabilityReply',
+    ],
   }
   /** By id, which is random. */
   readonly #exchanges = new Map<number, Exchange>()
+  /** The number of a durability query, which is random → the writes that a reply to any of its forms confirms. */
+  readonly #queries = new Map<number, Times>()
+  readonly #abridgedQueries = new Set<number>()
   /** The text of an abridged list of forgotten runs → the whole list. */
   readonly #forgotten = new Map<string, readonly OriginId[]>()
 
@@ -58,6 +70,16 @@ export class AbridgedLists extends SceneChecker implements Checker {
       case 'forgottenQuery':
         this.#forgotten.set(textOf(body), body.restHash === undefined ? [] : replica.membership.forgottenRuns.all())
         break
+      case 'abridgedQuery':
+        this.#abridgedQueries.add(body.number)
+        this.#noteQuery(body.number, new Map([...latestWrites, ...body.writes]))
+        break
+      case 'durabilityQuery':
+        this.#noteQuery(body.number, new Map(body.writes))
+        break
+      case 'durabilityReply':
+        if (this.#abridgedQueries.has(body.number)) this.#checkConfirmation(replica, body.number)
+        break
       case 'piece':
         this.#checkAnswer(replica, body.exchange, body.finalState?.latestWrites)
         break
@@ -79,6 +101,17 @@ export class AbridgedLists extends SceneChecker implements Checker {
       known.some((mark) => nameOf(mark) === nameOf(run) && !isAbove(run, mark))
     const omitted = membership.forgottenRuns.all().find((run) => !isKnown(run))
     if (omitted !== undefined) throw this.broken(`${origin} omits the forgotten run ${omitted}, which its peer lacks`)
+  }
+
+  #noteQuery(number: number, writes: Times): void {
+    const earlier = this.#queries.get(number) ?? writes
+    this.#queries.set(number, new Map([...earlier].map(([run, time]) => [run, Math.min(time, writes.get(run) ?? 0)])))
+  }
+
+  #checkConfirmation({ origin, pendingRecords }: Replica, number: number): void {
+    for (const [run, time] of this.#queries.get(number) ?? [])
+      if (pendingRecords.coverage.versionVector.get(run) < time)
+        throw this.broken(`${origin} confirms a query, but its disk lacks the writes of ${run} up to ${time}`)
   }
 
   #checkAnswer({ origin }: Replica, id: number, answered: VectorEntries | undefined): void {

@@ -39,4 +39,13 @@ export const ABRIDGING_BUGS: readonly Mutant[] = [
     find: '[...behind.keys(), ...outdated]',
     replace: 'outdated',
   },
+  {
+    id: 'rest-of-query-ignored',
+    checker: 'I51',
+    text: 'A node confirms an abridged query as soon as it has the named writes.',
+    scenario: 'old-clusters',
+    file: 'src/core/writes/durability-queries.ts',
+    find: 'if (this.#isRestDurable(query))',
+    replace: 'if (true)',
+  },
 ]

@@ -228,6 +228,8 @@ const BODIES: Rows = {
   forgottenOffer: [46, { count: AMOUNT }],
   forgottenQuery: [47, { runs: list(ORIGIN, MESSAGE_FORGOTTEN_RUNS_MAX), restHash: optional(HASH) }],
   forgottenReply: [48, { isExplained: BOOLEAN }],
+  abridgedQuery: [49, { number: QUERY_NUMBER, writes: VECTOR, restHash: HASH }],
+  queryUnexplained: [50, { number: QUERY_NUMBER }],
 }
 
 /** `[type, heartbeat, …fields]`. */
