@@ -15,6 +15,7 @@ function stage() {
   const api = {
     isReplicating: true,
     covers: (after: readonly unknown[]) => after.length > 0,
+    coversRest: () => true,
     cover: (_: unknown, withinMs: number, done: (error: HearsayError | undefined) => void) =>
       void time.after(withinMs, () => done(undefined)),
   }
@@ -111,4 +112,14 @@ it("a message waits for a third node's write although the clock of its publisher
     },
   })
   expect(error).toBeUndefined()
+})
+
+it('a message waits for the writes that its list omits', async () => {
+  const { time, api, heard, publish } = stage()
+  api.covers = () => true
+  api.cover = (_after, _withinMs, done) => void done(undefined)
+  api.coversRest = () => time.nowMs >= 500
+  publish('a')
+  await time.advance(1_000)
+  expect(heard).toEqual(['a 500'])
 })

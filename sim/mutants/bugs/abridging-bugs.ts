@@ -48,4 +48,13 @@ export const ABRIDGING_BUGS: readonly Mutant[] = [
     find: 'if (this.#isRestDurable(query))',
     replace: 'if (true)',
   },
+  {
+    id: 'rest-of-message-ignored',
+    checker: 'I40',
+    text: 'A node delivers a message as soon as it has the writes that its abridged list names.',
+    scenario: 'old-clusters',
+    file: 'src/host/messages/recent-writes.ts',
+    find: 'restHash === undefined ||',
+    replace: 'true ||',
+  },
 ]

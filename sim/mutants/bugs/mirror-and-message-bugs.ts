@@ -46,7 +46,7 @@ const BUGS: readonly Mutant[] = [
     text: 'A message does not list the writes that were visible before it.',
     file: 'src/host/messages/messages.ts',
     find: 'this.#api.recentWrites()',
-    replace: '[]',
+    replace: '{ after: [] }',
   },
   {
     id: 'message-at-shutdown',

@@ -7,12 +7,12 @@
 import type { HearsayError } from '../../core/errors.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
-import type { Published } from '../../wire/peer/signal-content.ts'
+import type { EarlierWrites, Published } from '../../wire/peer/signal-content.ts'
 import type { Serial } from './signals.ts'
 
 /** The longest time that a message is delayed. It allows for writes that arrive with a long pull. */
 const WAIT_MS_MAX = 60_000
-/** The retry interval while the host cannot wait for writes, for example because it is still joining. */
+/** The retry interval while the host cannot wait for writes, because it is still joining or knows only their hash. */
 const RETRY_MS = 100
 /** The approximate memory overhead of a message, excluding its payload. */
 const MESSAGE_BYTES = 500
@@ -21,6 +21,7 @@ const MESSAGE_BYTES = 500
 export interface WritesBefore {
   readonly isReplicating: boolean
   covers(seen: VectorEntries): boolean
+  coversRest(writes: EarlierWrites): boolean
   cover(seen: VectorEntries, withinMs: number, done: (error: HearsayError | undefined) => void): void
 }
 
@@ -60,7 +61,7 @@ export class HeldMessages {
   add(author: string, message: Published, serial: Serial): void {
     const { isReplicating } = this.#api
     const waiting = this.#waiting.get(author) ?? []
-    if (waiting.length === 0 && (!isReplicating || this.#api.covers(message.after))) {
+    if (waiting.length === 0 && (!isReplicating || this.#hasWritesBefore(message))) {
       this.#deliver(message, serial)
       return
     }
@@ -71,10 +72,14 @@ export class HeldMessages {
     if (waiting.length === 1 || !isReplicating) this.#deliverReady(author, waiting)
   }
 
+  #hasWritesBefore(message: Published): boolean {
+    return this.#api.covers(message.after) && this.#api.coversRest(message)
+  }
+
   #deliverReady(author: string, waiting: Held[]): void {
     for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
       const { message, serial } = first
-      if (!first.isDue && this.#api.isReplicating && !this.#api.covers(message.after)) {
+      if (!first.isDue && this.#api.isReplicating && !this.#hasWritesBefore(message)) {
         this.#waitFor(author, waiting, first)
         return
       }
@@ -91,7 +96,8 @@ export class HeldMessages {
     this.#api.cover(first.message.after, leftMs, (error) => {
       // The node will not receive the writes any more. Its subscribers learn of the gap when their connections end.
       if (error?.code === 'ERR_CLOSED') return
-      first.isDue = error === undefined || this.#clock.monoMs() >= first.untilMs
+      const hasWrites = error === undefined && this.#api.coversRest(first.message)
+      first.isDue = hasWrites || this.#clock.monoMs() >= first.untilMs
       if (first.isDue) this.#deliverReady(author, waiting)
       else this.#timers.after(RETRY_MS, () => this.#deliverReady(author, waiting))
     })

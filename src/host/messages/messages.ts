@@ -5,10 +5,9 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
-import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import { detachedValue } from '../../core/store/table/detached-values.ts'
-import type { Published } from '../../wire/peer/signal-content.ts'
+import type { EarlierWrites, Published } from '../../wire/peer/signal-content.ts'
 import { HeldMessages, type WritesBefore } from './held-messages.ts'
 import type { Serial, Signals } from './signals.ts'
 
@@ -22,7 +21,7 @@ type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'listen'
 
 interface MessagesHost extends WritesBefore {
   readonly valueBytesMax: number
-  recentWrites(): VectorEntries
+  recentWrites(): EarlierWrites
   /** Sends the pushes that the rule `gather` has delayed. */
   flushPushes(): void
 }
@@ -88,9 +87,9 @@ export class Messages {
 
   #sendOutgoing(): void {
     this.#api.flushPushes()
-    const after = this.#api.recentWrites()
+    const earlier = this.#api.recentWrites()
     for (const { message, serial } of this.#outgoing.splice(0))
-      this.#signals.send({ kind: 'message', ...message, after }, undefined, serial)
+      this.#signals.send({ kind: 'message', ...message, ...earlier }, undefined, serial)
   }
 
   #deliver(message: Message, serial: Serial): number {

@@ -9,6 +9,7 @@ import {
   type AnyFields,
   BOOLEAN,
   type FieldsOf,
+  HASH,
   integer,
   list,
   oneOf,
@@ -33,17 +34,20 @@ const NAME_BYTES_MAX = 8_192
 const CHANNEL_KINDS = ['channel', 'pattern', 'shard'] as const
 export type ChannelKind = (typeof CHANNEL_KINDS)[number]
 
+/** The latest writes that the publisher's node had. Subscribers receive the message once their own node has them too. */
+export interface EarlierWrites {
+  readonly after: VectorEntries
+  /** Set if `after` is abridged. */
+  readonly restHash?: string
+}
+
 /** A published message. The shard channels of Redis Cluster (`isShard`) have a separate namespace. */
-export interface Published {
+export interface Published extends EarlierWrites {
   readonly kind: 'message'
   readonly isShard: boolean
   /** The full name, with the prefix of the port or sub-store. */
   readonly channel: string
   readonly payload: Uint8Array
-  /**
-   * The latest writes that the publisher's node had. Subscribers receive the message once their own node has them too.
-   */
-  readonly after: VectorEntries
 }
 
 export interface Question {
@@ -83,7 +87,9 @@ const NUMBER = integer(0)
 const CHANNEL = text(CHANNEL_BYTES_MAX)
 const NAME = text(NAME_BYTES_MAX)
 
-const KINDS: { readonly [K in SignalContent['kind']]: FieldsOf<Omit<Extract<SignalContent, { kind: K }>, 'after'>> } = {
+const KINDS: {
+  readonly [K in SignalContent['kind']]: FieldsOf<Omit<Extract<SignalContent, { kind: K }>, keyof EarlierWrites>>
+} = {
   message: {
     isShard: BOOLEAN,
     channel: CHANNEL,
@@ -99,10 +105,10 @@ const KIND = oneOf(['message', 'question', 'answer', 'retired', 'retired', 'reti
 
 export function encodeSignalContent(message: SignalContent): Uint8Array {
   const content = packFrame([KIND.pack(message.kind), ...packFields(KINDS[message.kind] as AnyFields, message)])
-  // A second array, since earlier versions read the first one only, and with exactly these fields.
-  return message.kind === 'message'
-    ? Buffer.concat([content, packFrame(packVectorWithOrigins(message.after))])
-    : content
+  if (message.kind !== 'message') return content
+  // Further arrays, since earlier versions read only those that they know, and with exactly these fields.
+  const rest = message.restHash === undefined ? [] : [packFrame([HASH.pack(message.restHash)])]
+  return Buffer.concat([content, packFrame(packVectorWithOrigins(message.after)), ...rest])
 }
 
 /** `undefined`: the content is of another version, or no message at all. */
@@ -113,15 +119,18 @@ export function decodeSignalContent(content: Uint8Array): SignalContent | undefi
     const kind = KIND.read(reader, 'kind', {})
     if (kind === 'retired') return undefined
     const message = readFields<SignalContent>(KINDS[kind], reader, { kind })
-    return message.kind === 'message' ? Object.assign(message, { after: readAfter(reader) }) : message
+    return message.kind === 'message' ? Object.assign(message, readEarlierWrites(reader)) : message
   } catch (error) {
     if (error instanceof PeerError) return undefined
     throw error
   }
 }
 
-function readAfter(reader: FrameReader): VectorEntries {
-  if (reader.isAtEnd) return []
+function readEarlierWrites(reader: FrameReader): EarlierWrites {
+  if (reader.isAtEnd) return { after: [] }
   reader.array(2, 'after')
-  return readVectorWithOrigins(reader)
+  const after = readVectorWithOrigins(reader)
+  if (reader.isAtEnd) return { after }
+  reader.array(1, 'rest')
+  return { after, restHash: HASH.read(reader, 'restHash', {}) }
 }
