@@ -1,7 +1,7 @@
 /** No listener of hearsay hides that of another program, also where the system would allow both. */
 
 import { once } from 'node:events'
-import { type AddressInfo, createServer, Server } from 'node:net'
+import { type AddressInfo, createServer, type ListenOptions, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { freePorts } from '../../scripts/support/free-ports.ts'
 import { createNode } from '../../src/index.ts'
@@ -12,12 +12,18 @@ async function occupyPort(): Promise<number> {
   const other = createServer((socket) => socket.destroy())
   await once(other.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void other.close())
+  const { port } = other.address() as AddressInfo
   const { listen } = Server.prototype
-  const lenient = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, _, onListening) {
-    return listen.call(this, { host: '127.0.0.1', port: 0 }, onListening)
+  const lenient = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (
+    this: Server,
+    options,
+    onListening,
+  ) {
+    const isOccupied = (options as ListenOptions).port === port
+    return listen.call(this, isOccupied ? { host: '127.0.0.1', port: 0 } : options, onListening)
   })
   onTestFinished(() => lenient.mockRestore())
-  return (other.address() as AddressInfo).port
+  return port
 }
 
 it.each(['listen', 'resp'])('a node refuses a port for `%s` that another program serves', async (option) => {
