@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { describe, expect, it } from 'vitest'
+import { BUDGET_BYTES_MIN } from '../../src/budget/budget-size.ts'
 import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
 import { eventually, startRedisNode } from '../support/nodes.ts'
 import { ALONE, pair } from './redis-clients-setup.ts'
@@ -122,7 +123,7 @@ describeTogether('a Redis client', () => {
     // The buffers of the kernel take a few replies.
     expect(Number(await other.get('answered'))).toBeLessThan(50)
     const metrics = await (await fetch(`${made.url.replace('ws', 'http')}/metrics`)).text()
-    expect(Number(/^hearsay_connection_memory_bytes\S* (\S+)$/m.exec(metrics)?.[1])).toBeLessThan(5_000_000)
+    expect(Number(/^hearsay_connection_memory_bytes\S* (\S+)$/m.exec(metrics)?.[1])).toBeLessThan(BUDGET_BYTES_MIN)
   })
 })
 

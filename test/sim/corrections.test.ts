@@ -36,6 +36,7 @@ function totalsAfter({
     allOf: () => [SET, TOUCH],
     of: () => [SET],
     countedAdditions: () => [],
+    contentOf: () => SET,
     latestContentOf: () => SET,
   }
   const neverAgreed = { agreedMs: () => Number.POSITIVE_INFINITY } as unknown as AgreedExpiry

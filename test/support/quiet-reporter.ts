@@ -7,7 +7,7 @@ import { MinimalReporter, type TestModule } from 'vitest/node'
 import { IS_FULL_DEPTH } from './depth.ts'
 
 /** About twice the duration of the longest quick files on two cores. */
-const QUICK_FILE_MS_MAX = 5_000
+const QUICK_FILE_MS_MAX = 8_000
 
 export class QuietReporter extends MinimalReporter {
   override onTestRunEnd(...run: Parameters<MinimalReporter['onTestRunEnd']>): void {

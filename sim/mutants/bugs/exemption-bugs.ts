@@ -54,8 +54,8 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     checker: 'I26',
     text: 'A stopping node sends nothing more, so its hand-over times out although a healthy peer stays.',
     file: SHUTDOWN,
-    find: 'this.#op = op;',
-    replace: 'this.#op = op; this.#context.effects.send = () => {};',
+    find: 'const beganMs = now.monoMs;',
+    replace: 'const beganMs = now.monoMs; this.#context.effects.send = () => {};',
     also: [
       {
         file: 'src/core/state/effects.ts',
