@@ -13,25 +13,14 @@ import type { Call } from '../../sim/history/history.ts'
 import { counterOf } from '../../sim/oracle/exemptions.ts'
 import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
 import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
-import type { Plan } from '../../sim/plan/plan.ts'
-import { Simulation } from '../../sim/run/simulation.ts'
-import { planWith } from '../../sim/scenarios/scenario.ts'
+import type { Simulation } from '../../sim/run/simulation.ts'
 import { type Entry, liveEntry } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
-import type { Replica } from '../../src/core/replica.ts'
+import { replicaOf, sceneAt } from './running-scene.ts'
 
-/** Three nodes that have just met. */
-function started(plan: Partial<Plan> = {}): Simulation {
-  const scene = new Simulation(planWith({ seed: 1, nodes: 3, clients: 0, lengthMs: 60_000, steps: [], ...plan }))
-  scene.course().next()
-  scene.world.run(3_000)
-  return scene
-}
-
-function replicaOf(scene: Simulation, name: string): Replica {
-  return scene.node(name).host?.replica ?? expect.unreachable()
-}
+/** By this time the nodes have just met. */
+const MET_MS = 3_000
 
 function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
   const time = hlcFromUnixMs(scene.unixMs + aheadMs)
@@ -40,7 +29,7 @@ function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
 
 describe('I9: a write below a version that was too far ahead for its node', () => {
   function write(meanwhile: 'nothing' | 'followed' | 'crashed', caller = 'c1'): void {
-    const scene = started()
+    const scene = sceneAt(MET_MS)
     const node = scene.node('n1')
     const checker = new Sessions(scene)
     const ahead = writeOf(scene, 'n2', 30_000)
@@ -72,7 +61,7 @@ describe('I9: a write below a version that was too far ahead for its node', () =
 
 describe('I10: the repeat of an event from before the cursor', () => {
   function repeat({ isEarly = true, isCovered = false, connections = [2] }): Readonly<Record<string, number>> {
-    const scene = started()
+    const scene = sceneAt(MET_MS)
     const checker = new Watches(scene)
     const entry = writeOf(scene, 'n2')
     const events = { client: 'c1', watch: 1, node: 'n1', prefix: '', entries: [entry], ready: false, reset: false }
@@ -101,7 +90,7 @@ it.each([
   [false, 'still stores that entry', 'n1', true],
   [false, 'has never had it', 'n3', false],
 ])('I9, I10: a lower version of a merged value is excused (%s) on a node that %s', (isExcused, _, early, isStored) => {
-  const scene = started()
+  const scene = sceneAt(MET_MS)
   const replica = replicaOf(scene, 'n1')
   const former = writeOf(scene, 'n2', 1)
   vi.spyOn(scene.ledger.shortages, 'nodesAheadWith').mockReturnValue(new Set([early]))
@@ -110,7 +99,7 @@ it.each([
 })
 
 it('I18: a read that has waited for its node to start must not return an expired value', () => {
-  const scene = started({ nodes: 1, clients: 1 })
+  const scene = sceneAt(MET_MS, { nodes: 1, clients: 1 })
   const checker = new Expiry(scene)
   const entry = { ...writeOf(scene, 'n1'), expiresAt: scene.unixMs }
   const operation = { kind: 'get', key: 'k' }
@@ -123,7 +112,7 @@ it('I18: a read that has waited for its node to start must not return an expired
 })
 
 it('I23: the disk of a duplicate node does not count unless it has the write', () => {
-  const scene = started()
+  const scene = sceneAt(MET_MS)
   const node = scene.node('n1')
   scene.addDuplicate('n2', () => {})
   scene.addDuplicate('n3', () => {})
@@ -137,7 +126,7 @@ it.each([
   [true, 'does not know another node', false],
   [false, 'could dial a node that it considers dead', true],
 ])('a node without seeds is stranded (%s) if it %s', (isStranded, _, isKnown) => {
-  const scene = started({ seedCount: 1 })
+  const scene = sceneAt(MET_MS, { seedCount: 1 })
   scene.world.run(8_000)
   scene.remove('n1')
   const { members } = replicaOf(scene, 'n2')
@@ -148,7 +137,7 @@ it.each([
 
 describe('I32: two first lists of voters in a run without agreed calls', () => {
   function select(named: string): void {
-    const scene = started({ nodes: 2 })
+    const scene = sceneAt(MET_MS, { nodes: 2 })
     const checker = new AgreedCalls(scene)
     for (const [at, node] of scene.nodes.entries()) {
       const seats = { epoch: at + 1, holders: [{ node: node.name, incarnation: 1 }] }
@@ -169,7 +158,9 @@ describe('I32: two first lists of voters in a run without agreed calls', () => {
 
 describe('I19: a shop that is not ready at the end', () => {
   function finish({ dialOnly = false, atMs = 4_000 }): void {
-    const scene = started({ sites: ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly })) })
+    const scene = sceneAt(MET_MS, {
+      sites: ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly })),
+    })
     scene.world.run(atMs)
     vi.spyOn(replicaOf(scene, 'n1'), 'awaitedMembers', 'get').mockReturnValue([])
     vi.spyOn(replicaOf(scene, 'n2'), 'awaitedMembers', 'get').mockReturnValue(['n3'])
@@ -187,7 +178,7 @@ describe('I19: a shop that is not ready at the end', () => {
 
 describe('I37: the staleness of n1 is too low by the delay from n2', () => {
   function report(wrongClock: string, aheadMs: number): void {
-    const scene = started()
+    const scene = sceneAt(MET_MS)
     const { world, ledger } = scene
     const reader = scene.node('n1')
     const author = scene.node('n2')
@@ -229,7 +220,7 @@ it('I37, I45: a calm cluster of 250 nodes stays below the maxStaleness that the 
 
 describe('I48: a transfer that is shown in part', () => {
   function receive(authors: readonly string[]): void {
-    const scene = started({ sites: [{ nodes: ['n2', 'n3'], dialOnly: true }] })
+    const scene = sceneAt(MET_MS, { sites: [{ nodes: ['n2', 'n3'], dialOnly: true }] })
     const node = scene.node('n1')
     const body = { kind: 'piece', exchange: 1, entries: authors.map((name) => writeOf(scene, name)) }
     const input = { kind: 'message', from: 'n2', message: { body } } as unknown as Input
