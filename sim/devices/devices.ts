@@ -327,7 +327,7 @@ export class Devices implements DeviceEvents {
     if (device.clockErrorMs === 0) return
     // A `ttl` is measured by this clock, so an unsent value may expire immediately.
     for (const value of device.unsent) this.#truth.excuse(value)
-    this.#rules.unsure.add(device.name)
+    this.#rules.disturbed(device.name, this.#cluster.now())
     this.#disturbed.add(device)
     device.clockErrorMs += Math.round((this.#chance(0.5) ? 1 : -1) * (60_000 + this.#cluster.random() * 7_200_000))
     this.#cluster.say(`${device.name} sets its clock`)
@@ -342,7 +342,7 @@ export class Devices implements DeviceEvents {
       return
     this.#cluster.say(`${device.name} gets a copy of the disk of ${other.name}`)
     this.#hasCopies = true
-    this.#rules.unsure.add(device.name).add(other.name)
+    for (const { name } of [device, other]) this.#rules.disturbed(name, this.#cluster.now())
     for (const value of device.unsent) this.#excuse(value)
     device.disk = other.disk.copy()
     this.#reloadAll(device)
@@ -400,7 +400,7 @@ export class Devices implements DeviceEvents {
   }
 
   #replaceDisk(server: SimNode, image: DiskImage | undefined): void {
-    for (const device of this.#devices) this.#rules.unsure.add(device.name)
+    for (const device of this.#devices) this.#rules.disturbed(device.name, this.#cluster.now())
     server.exchangeDisk(image)
     server.start()
   }

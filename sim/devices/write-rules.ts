@@ -15,8 +15,10 @@ const PATIENCE_MS = 1_900
 
 export class WriteRules {
   readonly findings: string[] = []
-  /** The devices whose clock was set, or whose disk or server was replaced, while they were running. */
-  readonly unsure: Set<string> = new Set()
+  /** Device → when its clock was last set, or its disk or server replaced. */
+  readonly #disturbedMs = new Map<string, number>()
+  /** `key value` of all writes that any device has sent. */
+  readonly #sentValues = new Set<string>()
   /** Version → the value that an online client wrote. */
   readonly #online = new Map<string, string>()
   readonly #versions: Version[] = []
@@ -42,6 +44,11 @@ export class WriteRules {
     this.#changedMs.set(`${device} ${key}`, atMs)
   }
 
+  /** The device's clock was set, or its disk or server was replaced. */
+  disturbed(device: string, atMs: number): void {
+    this.#disturbedMs.set(device, atMs)
+  }
+
   created(key: string, after: string | undefined): void {
     this.#unsent.set(key, after)
   }
@@ -64,9 +71,20 @@ export class WriteRules {
     const isNear = (ms: number): boolean => ms < theirsMs + OWN_MS && theirsMs < ms + OWN_MS
     const mayBeOwn = [device, `${device} ${key} ${theirs}`].some((name) => this.#sentMs.get(name)?.some(isNear))
     const isLater = theirsMs > Number(this.#changedMs.get(`${device} ${key}`)) + OWN_MS
-    if (theirs !== undefined && theirs !== text && isLater && !mayBeOwn && !this.unsure.has(device))
+    if (theirs !== undefined && theirs !== text && isLater && !mayBeOwn && !this.#mayMisjudge(device, key, theirs))
       this.findings.push(`${device} replaces ${theirs} at ${key} by ${text ?? 'a delete'}, which is older`)
     this.#recordSendTime(`${device} ${key} ${text}`, atMs)
+    this.#sentValues.add(`${key} ${text}`)
+  }
+
+  /**
+   * A disturbed device may misdate its earlier changes. Later changes can inherit a misdated attempt, even from a copied
+   * disk, and then mistake an equal value for their own.
+   */
+  #mayMisjudge(device: string, key: string, theirs: string): boolean {
+    const disturbedMs = this.#disturbedMs.get(device)
+    if (disturbedMs === undefined) return false
+    return Number(this.#changedMs.get(`${device} ${key}`)) <= disturbedMs || this.#sentValues.has(`${key} ${theirs}`)
   }
 
   /**
