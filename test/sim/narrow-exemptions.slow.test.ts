@@ -5,15 +5,18 @@ import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
+import { Recovery } from '../../sim/checkers/members/recovery.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
 import { Progress } from '../../sim/checkers/traffic/progress.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
+import { mayRefuseKey } from '../../sim/oracle/clock-refusals.ts'
 import { counterOf } from '../../sim/oracle/exemptions.ts'
 import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
 import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
 import type { Simulation } from '../../sim/run/simulation.ts'
+import { HearsayError } from '../../src/core/errors.ts'
 import { type Entry, liveEntry } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
@@ -216,6 +219,48 @@ describe('I37: the staleness of n1 is too low by the delay from n2', () => {
 
 it('I37, I45: a calm cluster of 250 nodes stays below the maxStaleness that the manual recommends', () => {
   expect(calmStalenessMsMax(250)).toBeLessThan(10_000)
+})
+
+describe('a refusal of n1 after the clock of n2 was far ahead', () => {
+  const AHEAD_MS = 3_600_000
+
+  function afterWrongClock(): Simulation {
+    const scene = sceneAt(MET_MS)
+    scene.node('n2').clock.noteBelieved(scene.unixMs + AHEAD_MS)
+    return scene
+  }
+
+  it('breaks I45 if that clock has left no trace', () => {
+    const scene = afterWrongClock()
+    const host = scene.node('n1').host ?? expect.unreachable()
+    vi.spyOn(host, 'write').mockImplementation((_, done) => done(new HearsayError('ERR_CLOCK_SKEW', 'no'), undefined))
+    expect(() => {
+      for (const untilMs of new Recovery(scene).probe()) scene.world.run(untilMs)
+    }).toThrow(/on n1 fails: ERR_CLOCK_SKEW/)
+  })
+
+  it('is excused while that clock is wrong', () => {
+    const scene = afterWrongClock()
+    scene.node('n2').clock.disturb({ offMs: AHEAD_MS })
+    expect(mayRefuseKey(scene, scene.node('n1'), 'k')).toBe(true)
+  })
+
+  it.each([
+    [true, 'n1'],
+    [false, 'n2'],
+  ])('is excused (%s) if the timestamps of %s are still ahead', (isExcused, name) => {
+    const scene = afterWrongClock()
+    vi.spyOn(scene.node(name), 'readMs').mockReturnValue(scene.unixMs + AHEAD_MS)
+    expect(mayRefuseKey(scene, scene.node('n1'), 'k')).toBe(isExcused)
+  })
+
+  it('is excused only for a key that this clock has written', () => {
+    const scene = afterWrongClock()
+    const entry = writeOf(scene, 'n2', AHEAD_MS)
+    const { store } = replicaOf(scene, 'n1')
+    vi.spyOn(store, 'heldWithoutValue').mockImplementation((key) => (key === 'k' ? entry : undefined))
+    expect(['k', 'other'].filter((key) => mayRefuseKey(scene, scene.node('n1'), key))).toEqual(['k'])
+  })
 })
 
 describe('I48: a transfer that is shown in part', () => {

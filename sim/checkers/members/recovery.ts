@@ -10,6 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { isShop } from '../../network/sites.ts'
 import { serving } from '../../oracle/checker.ts'
+import { mayRefuseKey } from '../../oracle/clock-refusals.ts'
 import { isLineTooSlow } from '../../oracle/line-delays.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { calmStalenessMsMax } from '../replicas/staleness.ts'
@@ -202,13 +203,13 @@ export class Recovery extends SceneChecker {
       // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
       else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry()
       else if (failure.code === 'ERR_NO_MAJORITY' && this.scene.wasAnyClockFarAhead) retry()
-      else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
+      else done(this.#isExcused(failure, node, key) ? undefined : `${failure.code}, ${failure.message}`)
     }
     call.make(node.host, key, end, peer)
   }
 
-  #isExcused({ code }: HearsayError): boolean {
-    return this.isExempt('refusalAfterWrongClock', code === 'ERR_CLOCK_SKEW' && this.scene.wasAnyClockFarAhead)
+  #isExcused({ code }: HearsayError, node: SimNode, key: string): boolean {
+    return this.isExempt('refusalAfterWrongClock', code === 'ERR_CLOCK_SKEW' && mayRefuseKey(this.scene, node, key))
   }
 
   #wrongStaleness(): string | undefined {
