@@ -1,6 +1,6 @@
 /**
- * After a power cut, most shops start with clocks that are behind. Shops with `dialOnly` are all behind by the same time,
- * and others by different times. The checker of I8 accepts any refusal while a clock is wrong, so the program checks the hub.
+ * After a power cut, most shops start with clocks that are behind by different times.
+ * The checker of I8 accepts any refusal while a clock is wrong, so the program checks the hub.
  */
 
 import { HearsayError } from '../../src/core/errors.ts'
@@ -21,11 +21,10 @@ export const lateShops: StoryFamily = {
   text: 'Three shops restart with clocks that are far behind. Their hub keeps accepting writes.',
   draw(seed) {
     const rng = new World(seed).rng('story')
-    const dialOnly = seed % 2 === 0
-    const sites = SHOPS.map((shop) => ({ nodes: [shop], isUnreachable: true, dialOnly }))
+    const sites = SHOPS.map((shop) => ({ nodes: [shop], isUnreachable: true, dialOnly: true }))
     const steps = SHOPS.map((node, at): Step => {
       const atMs = Math.round(between(rng, 4_000, 6_000))
-      const offMs = -BEHIND_MS * (dialOnly ? 1 : at + 1)
+      const offMs = -BEHIND_MS * (at + 1)
       return { kind: 'clockJump', atMs, forMs: 6_000, node, offMs, start: 'connected' }
     })
     return planWith({ seed, nodes: 1 + SHOPS.length, clients: 0, seedCount: 1, sites, lengthMs: 13_000, steps })

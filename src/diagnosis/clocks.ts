@@ -3,7 +3,6 @@
  * that agree. With only two clocks, it cannot determine which one is wrong.
  */
 
-import { isDialOnly } from '../core/membership/member-table.ts'
 import { largestAgreement } from '../core/model/clock-agreement.ts'
 import { isBeforeEpoch } from '../core/model/hybrid-clock.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
@@ -30,7 +29,7 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
     )
   if (clocks.size < 2) return refusals(inspections)
   const sorted = [...clocks.values()].sort((a, b) => a - b)
-  const right = clocks.size === 2 ? 0 : referenceMs(clocks, inspections)
+  const right = clocks.size === 2 ? 0 : referenceMs(clocks)
   const off = [...clocks].filter(([, ms]) => Math.abs(ms - right) >= WARN_MS)
   const findings = [
     ...off.map(([name, ms]) => offFinding(name, ms - right, clocks.size === 2)),
@@ -43,20 +42,11 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
 }
 
 /** The median of the clocks that agree, or of all if no two do. */
-function referenceMs(clocks: ReadonlyMap<string, number>, inspections: readonly NodeInspection[]): number {
-  const late = new Set(inspections.flatMap(lateShopsOf))
-  const sorted = [...clocks].flatMap(([name, ms]) => (late.has(name) ? [] : ms)).sort((a, b) => a - b)
+function referenceMs(clocks: ReadonlyMap<string, number>): number {
+  const sorted = [...clocks.values()].sort((a, b) => a - b)
   const agreeing = largestAgreement(sorted, WARN_MS)
   const trusted = agreeing.length > 1 ? agreeing : sorted
   return trusted[Math.floor((trusted.length - 1) / 2)] ?? 0
-}
-
-/** The dial-only members whose clocks a hub has overruled, by the rule `shops` of `core/membership`. */
-function lateShopsOf({ status, members }: NodeInspection): readonly string[] {
-  const shops = members.filter(isDialOnly)
-  const trustsItsClock = status.clock === 'ok' && status.clockIgnoredMs === undefined
-  if (!trustsItsClock || shops.some(({ self }) => self)) return []
-  return shops.filter(({ offsetMs = 0 }) => offsetMs < -REPLICA_DEFAULTS.maxClockSkewMs).map(({ name }) => name)
 }
 
 /** A slow answer may have spent its whole round trip in one direction, so only the rest of an offset is certain. */

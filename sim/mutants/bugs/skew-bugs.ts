@@ -7,18 +7,10 @@ const DETECTOR = { checker: 'I8', scenario: 'late-shops', file: 'src/core/member
 export const SKEW_BUGS: readonly Mutant[] = [
   {
     ...DETECTOR,
-    id: 'clock-outvoted-without-rival',
-    rule: 'rival',
-    text: 'Wrong clocks that disagree with each other outvote a correct one.',
-    find: 'isRival(slower)',
-    replace: 'true',
-  },
-  {
-    ...DETECTOR,
     id: 'clock-outvoted-by-shops',
     rule: 'shops',
-    text: 'Shops that have lost the same time outvote a hub whose clock they had confirmed.',
-    find: 'if (!isOnCourse)',
-    replace: 'if (true)',
+    text: 'Shops whose wrong clocks disagree with each other outvote a correct hub.',
+    find: 'strayShops(isSlower)',
+    replace: '0',
   },
 ]

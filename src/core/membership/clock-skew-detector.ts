@@ -1,7 +1,7 @@
 /**
  * Decides whether this node may trust its clock for timestamps. Each heartbeat carries its sender's wall clock. A node
  * refuses writes while its time differs by more than the limit from the clocks of most members, including its own.
- * `README.md` names the cases in which such a majority proves nothing.
+ * `README.md` explains how a hub counts the clocks of its shops.
  *
  * If the wall clock jumps ahead and is then corrected, the hybrid clock stays ahead. Writes are then refused as well,
  * since peers would ignore their timestamps. Two nodes cannot determine which of their clocks is wrong, so both
@@ -14,7 +14,7 @@
 import { largestAgreement } from '../model/clock-agreement.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import { machineMsOf, type Now } from '../protocol/step.ts'
-import { isDialOnly, type Member } from './member-table.ts'
+import type { Member } from './member-table.ts'
 
 /** Allows for the travel time of a heartbeat when a clock is exactly at the limit. */
 const SLACK_MS = 2_000
@@ -37,7 +37,6 @@ interface Offset {
   /** The same, relative to this node's time. */
   readonly fromTimeMs: number
   readonly heardMs: number
-  readonly isShop: boolean
 }
 
 /** The advice at the end of a log line or error. Correcting the wall clock does not undo earlier timestamps. */
@@ -64,11 +63,6 @@ export class ClockSkewDetector {
   dispute: ClockDispute | undefined
   /** Whether most clocks have agreed with this node's time, and it has neither lost a link nor been set back since. */
   #wasConfirmed = false
-  /**
-   * This node's timestamps minus its monotonic clock when most clocks last agreed with them, if they did so within half
-   * of the limit. A clock that drifts away loses this confirmation before it reaches the limit.
-   */
-  #confirmedCourseMs: number | undefined
   readonly #limitMs: number
   readonly #offsets = new Map<string, Offset>()
 
@@ -77,20 +71,14 @@ export class ClockSkewDetector {
   }
 
   /** Records the wall clock in a heartbeat that came directly from `peer`. */
-  heard(peer: string, wallMs: number, now: Now, member?: Pick<Member, 'heartbeat' | 'ages'>): void {
+  heard(peer: string, wallMs: number, now: Now, member?: Pick<Member, 'ages'>): void {
     const delayMs = Math.max(0, (member?.ages.clockMs(now.monoMs) ?? wallMs) - wallMs)
     // A delay can explain why a clock seems behind, but must never make it seem ahead.
     const aheadOf = (ownMs: number): number => {
       const seemingMs = wallMs - Math.floor(ownMs)
       return seemingMs >= 0 ? seemingMs : Math.min(0, seemingMs + Math.floor(DELAY_FACTOR * delayMs))
     }
-    const isShop = member !== undefined && isDialOnly(member.heartbeat)
-    this.#offsets.set(peer, {
-      ms: aheadOf(machineMsOf(now)),
-      fromTimeMs: aheadOf(now.wallMs),
-      heardMs: now.monoMs,
-      isShop,
-    })
+    this.#offsets.set(peer, { ms: aheadOf(machineMsOf(now)), fromTimeMs: aheadOf(now.wallMs), heardMs: now.monoMs })
   }
 
   /** Whether the heartbeat comes from a clock that is too far behind, or has been delayed for as long. */
@@ -126,41 +114,38 @@ export class ClockSkewDetector {
    * Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. The clocks
    * of relayed members are only estimates, so they just break the tie with a single peer.
    */
-  updateState(stampMs: number, now: Now, relayedClocksMs: readonly number[] = []): ClockState | undefined {
-    const fresh = [...this.#offsets.values()].filter(({ heardMs }) => now.monoMs - heardMs <= FRESH_MS)
-    const clocksMs = [now.wallMs, ...fresh.map(({ fromTimeMs }) => now.wallMs + fromTimeMs)]
+  updateState(
+    stampMs: number,
+    now: Now,
+    relayedClocksMs: readonly number[] = [],
+    isShop: (peer: string) => boolean = () => false,
+  ): ClockState | undefined {
+    const fresh = [...this.#offsets]
+      .filter(([, { heardMs }]) => now.monoMs - heardMs <= FRESH_MS)
+      .map(([peer, { fromTimeMs }]) => ({ peer, ms: now.wallMs + fromTimeMs }))
+    const clocksMs = [now.wallMs, ...fresh.map(({ ms }) => ms)]
     const tieBreakerMs = fresh.length === 1 ? medianOf(relayedClocksMs) : undefined
     if (tieBreakerMs !== undefined) clocksMs.push(tieBreakerMs)
-    const slower = clocksMs.filter((ms) => stampMs - ms > this.#limitMs)
-    const faster = clocksMs.filter((ms) => ms - now.wallMs > this.#limitMs && stampMs - ms <= this.#limitMs)
-    const agreeing = clocksMs.length - slower.length - faster.length
-    const isMost = (count: number): boolean => fresh.length > 0 && count > clocksMs.length / 2
-    const isStopped = stampMs - now.wallMs > this.#limitMs
-    // The rule `rival`.
-    const isRival = (contraryMs: readonly number[]): boolean =>
-      tieBreakerMs !== undefined || largestAgreement(contraryMs, this.#limitMs).length > agreeing
-    if (isStopped) {
-      this.#wasConfirmed = false
-      this.#confirmedCourseMs = undefined
-    } else if (isMost(agreeing)) {
-      const close = clocksMs.filter((ms) => Math.abs(stampMs - ms) <= this.#limitMs / 2)
-      this.#wasConfirmed = true
-      this.#confirmedCourseMs = isMost(close.length) ? stampMs - now.monoMs : undefined
+    const isSlower = (ms: number): boolean => stampMs - ms > this.#limitMs
+    const isFaster = (ms: number): boolean => ms - now.wallMs > this.#limitMs && !isSlower(ms)
+    const slower = clocksMs.filter(isSlower).length
+    const faster = clocksMs.filter(isFaster).length
+    // The rule `shops`.
+    const strayShops = (isContrary: (ms: number) => boolean): number => {
+      const shopsMs = fresh.filter(({ peer, ms }) => isContrary(ms) && isShop(peer)).map(({ ms }) => ms)
+      return shopsMs.length - largestAgreement(shopsMs, this.#limitMs).length
     }
+    const isMost = (count: number, ignored = 0): boolean =>
+      fresh.length > 0 && count - ignored > clocksMs.length - count
+    const isStopped = isSlower(now.wallMs)
     const former = this.state
-    if (isMost(slower.length - this.#lateShops(fresh, stampMs, now)) && isRival(slower)) this.state = 'ahead'
-    else if (isMost(faster.length) && isRival(faster)) this.state = 'behind'
+    if (isMost(slower, strayShops(isSlower))) this.state = 'ahead'
+    else if (isMost(faster, strayShops(isFaster))) this.state = 'behind'
     else this.state = isStopped ? 'stopped' : 'ok'
-    this.dispute = this.#disputeOf(clocksMs, slower.length, now)
+    if (isStopped) this.#wasConfirmed = false
+    else if (isMost(clocksMs.length - slower - faster)) this.#wasConfirmed = true
+    this.dispute = this.#disputeOf(clocksMs, slower, now)
     return this.state === former ? undefined : this.state
-  }
-
-  /** The rule `shops`: how many of the clocks that are behind have no vote. */
-  #lateShops(fresh: readonly Offset[], stampMs: number, now: Now): number {
-    const courseMs = this.#confirmedCourseMs
-    const isOnCourse = courseMs !== undefined && stampMs - now.monoMs - courseMs <= this.#limitMs / 2
-    if (!isOnCourse) return 0
-    return fresh.filter(({ isShop, fromTimeMs }) => isShop && stampMs - now.wallMs - fromTimeMs > this.#limitMs).length
   }
 
   #disputeOf(clocksMs: readonly number[], slower: number, now: Now): ClockDispute | undefined {

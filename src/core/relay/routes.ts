@@ -66,6 +66,14 @@ export class Routes {
     return sinceMs === undefined ? undefined : Math.round(nowMs - sinceMs)
   }
 
+  /** Whether this node has an address, and the peer has none or depends on relays. */
+  isHubOf(peer: string): boolean {
+    const { options, membership } = this.#context
+    const member = membership.members.get(peer)
+    if (member === undefined || isDialOnly(options)) return false
+    return isDialOnly(member.heartbeat) || this.linkLists.dependentSinceMs(peer) !== undefined
+  }
+
   /** Records that this node has a message for the member. Returns whether that is the first one for a while. */
   need(name: string, nowMs: number): boolean {
     const isNew = !this.#neededUntilMs.has(name)
