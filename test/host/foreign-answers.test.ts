@@ -52,6 +52,16 @@ it('fails the readiness check while it is refused, which halts a rolling update'
   expect(host.unready).toContain('serves its own data, but a seed refuses it')
 })
 
+it.each([
+  [OTHER_SECRET, true],
+  [CLOCK_BEHIND, true],
+  [PLAIN_ANSWER, false],
+  [FOREIGN_TLS, false],
+])('after "%s", tokens wait: %s', async (reason, isClosed) => {
+  const { host } = await returned({ reason: REFUSED + reason })
+  expect(host.replica.startup.awaitsRevocations).toBe(isClosed)
+})
+
 it('selects no voters while it is refused', async () => {
   const { host, stage } = await returned({ reason: REFUSED + OTHER_SECRET })
   command(host, { kind: 'forget', name: 'hub' })

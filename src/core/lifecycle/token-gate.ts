@@ -2,6 +2,8 @@
  * A starting node serves no client with a token until it has the revocations of every member that it has reached. That
  * normally takes one round trip, and ends before the node serves at all. Once the node has served tokens, the gate stays
  * open, because a new link must not interrupt the clients of a healthy node.
+ *
+ * A node that refuses this one counts as reached: the cluster is running, and may have revoked tokens.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -19,6 +21,7 @@ export class TokenGate {
   readonly #revocations: RevocationExchange
   /** Peer → when its link was last seen open, in monotonic ms. */
   readonly #awaited = new Map<string, number>()
+  #isRefused = false
   #staysOpen = false
 
   constructor(context: ReplicaContext, revocations: RevocationExchange) {
@@ -27,7 +30,7 @@ export class TokenGate {
   }
 
   get isClosed(): boolean {
-    return this.#awaited.size > 0
+    return this.#isRefused || this.#awaited.size > 0
   }
 
   linked(peer: string, nowMs: number): void {
@@ -37,6 +40,7 @@ export class TokenGate {
   /** Called after each step. */
   settle({ isServing, isReady, readiness }: Progress, nowMs: number): void {
     if (this.#staysOpen) return
+    this.#isRefused = this.#context.seeds.isRefusedByNode(nowMs)
     for (const [peer, linkedMs] of this.#awaited) {
       // From an earlier version, revocations arrive only with the rest of its data.
       const hasCaughtUp = isReady || readiness.hasCaughtUpWith(peer)

@@ -10,6 +10,7 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
+import { NO_KEYED_NODE } from './dial-reasons.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
 /** A server that has rejected this node is assumed to be running for this long. */
@@ -54,6 +55,8 @@ export class SeedTable {
   readonly #seeds: readonly Seed[]
   /** When a seed last refused this node while it had no link, in monotonic ms. */
   #refusedMs: number | undefined
+  /** The same for refusals that only a node can have sent; `undefined` once a link opens. */
+  #refusedByNodeMs: number | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -74,6 +77,7 @@ export class SeedTable {
 
   linked(): void {
     this.refusal = undefined
+    this.#refusedByNodeMs = undefined
   }
 
   failureAt(address: string): DialFailure | undefined {
@@ -88,6 +92,11 @@ export class SeedTable {
   /** Whether a seed has recently refused this node, which has had no link since. */
   isStillRefused(nowMs: number): boolean {
     return this.refusal !== undefined && this.#refusedMs !== undefined && nowMs < this.#refusedMs + REJECTION_MS
+  }
+
+  /** Like `isStillRefused`, but without the answers that may come from a captive portal. */
+  isRefusedByNode(nowMs: number): boolean {
+    return this.#refusedByNodeMs !== undefined && nowMs < this.#refusedByNodeMs + REJECTION_MS
   }
 
   get hasUnexplored(): boolean {
@@ -162,6 +171,7 @@ export class SeedTable {
     if (kind !== 'mismatch' || leadsToNodes) seed.foreignUntilMs = untilMs
     if (kind !== 'refused' || linked.size > 0) return
     this.#refusedMs = nowMs
+    if (!reason.includes(NO_KEYED_NODE)) this.#refusedByNodeMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
   }
 
