@@ -71,6 +71,29 @@ it('selects no voters while it is refused', async () => {
   expect(outcome.error?.message).toContain(`it is rejected at hub (${OTHER_SECRET})`)
 })
 
+it.each([
+  [OTHER_SECRET, false],
+  [PLAIN_ANSWER, true],
+])('after "%s", a single automatic voter votes: %s', async (reason, isVoting) => {
+  const stage = new DiskStage()
+  const disk = stage.disk()
+  const first = stage.host('a', disk.mount()).host
+  await stage.time.advance(500)
+  put(first, 'price', '3')
+  command(first, { kind: 'autoVoters' })
+  await stage.time.advance(1_000)
+  first.close(() => {})
+  await stage.time.advance(500)
+  stage.net.listen('b', (link) => {
+    link.close(REFUSED + reason)
+    return NO_OP_EVENTS
+  })
+  const { host, logged } = stage.host('a', disk.mount(), ['b'], { isAddressNew: false })
+  await stage.time.advance(10_000)
+  expect(host.status().quorum?.exists).toBe(isVoting)
+  expect(logged.some(({ text }) => text.includes('cannot vote while a seed refuses it'))).toBe(!isVoting)
+})
+
 it('logs an answer that follows silence', async () => {
   const line = { reason: 'ETIMEDOUT: no answer' }
   const { logged, stage } = await returned(line)

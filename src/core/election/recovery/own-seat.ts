@@ -152,7 +152,15 @@ export class OwnSeat {
     this.#warnDueMs = Number.POSITIVE_INFINITY
     const { awaited } = this
     if (awaited === undefined) return
-    const { effects, options } = this.#ports.node
+    const { effects, options, seeds } = this.#ports.node
+    if (this.awaitsFormerPeers(now) && seeds.isRefusedByNode(now.monoMs)) {
+      effects.log(
+        'warn',
+        {},
+        'This voter cannot vote while a seed refuses it: the cluster may have other voters by now',
+      )
+      return
+    }
     const text =
       'This voter cannot vote yet: its disk may be missing votes, and it is waiting to recover them from the listed voters'
     const mayTrust = this.#voter !== undefined && !options.trustDisk
@@ -366,7 +374,9 @@ export class OwnSeat {
     const { voters, node, formerPeers } = this.#ports
     const { trustDisk, hasSeeds, seeds = [], address } = node.options
     const isSingle = voters.names.length === 1 && this.#voter?.configuration?.isAutomatic === true
-    if (!isSingle || trustDisk || !formerPeers.mayStillArrive(now)) return false
+    if (!isSingle || trustDisk) return false
+    if (node.seeds.isRefusedByNode(now.monoMs)) return true
+    if (!formerPeers.mayStillArrive(now)) return false
     const members = [...node.membership.members.values()]
     if (members.length === 0) return hasSeeds || seeds.includes(address)
     return members.some(({ name }) => !check.hasHeard(name))
