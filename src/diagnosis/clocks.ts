@@ -44,7 +44,11 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
 /** The median of the clocks that agree, or of all if no two do. */
 function referenceMs(clocks: ReadonlyMap<string, number>): number {
   const sorted = [...clocks.values()].sort((a, b) => a - b)
-  const agreeing = largestAgreement(sorted, WARN_MS)
+  const nodesMs = [...clocks].flatMap(([name, ms]) => (name === THIS_MACHINE ? [] : ms))
+  const ofNodes = largestAgreement(nodesMs, WARN_MS)
+  const ofAll = largestAgreement(sorted, WARN_MS)
+  // The nodes win a tie, because this machine may be that of a node, whose clock then counts twice.
+  const agreeing = ofAll.length > ofNodes.length ? ofAll : ofNodes
   const trusted = agreeing.length > 1 ? agreeing : sorted
   return trusted[Math.floor((trusted.length - 1) / 2)] ?? 0
 }
