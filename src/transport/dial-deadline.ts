@@ -4,6 +4,7 @@
  */
 
 import type { LookupFunction, Socket } from 'node:net'
+import { SILENT_NAME_SERVERS } from '../core/membership/dial-reasons.ts'
 import type { DialStep } from '../core/ports.ts'
 import { nextTick } from '../platform/real-timers.ts'
 
@@ -61,7 +62,7 @@ export class DialDeadline {
 
   #startTimer(step: DialStep): void {
     const timeoutMs = step === 'lookup' ? LOOKUP_TIMEOUT_MS : this.#stepTimeoutMs
-    const missing = step === 'lookup' ? 'no answer from the name servers' : 'no answer'
+    const missing = step === 'lookup' ? SILENT_NAME_SERVERS : 'no answer'
     this.#timer = setTimeout(() => this.#events.expired(`ETIMEDOUT: ${missing} within ${timeoutMs} ms`), timeoutMs)
   }
 }

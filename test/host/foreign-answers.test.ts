@@ -35,6 +35,7 @@ it.each([
   [REFUSED + OTHER_SECRET, 'the same secret'],
   [REFUSED + CLOCK_BEHIND, 'synchronize the clocks'],
   [REDIRECT, 'which server answers'],
+  ['ETIMEDOUT: no answer from the name servers', 'the name servers of this machine'],
   ['certificate is not yet valid', 'the clock of this machine'],
 ])('serves, and explains: %s', async (reason, advice) => {
   const { host, logged, stage } = await returned({ reason })

@@ -13,6 +13,7 @@ export const CLOCK_AHEAD = 'the clock of the dialling node is too far ahead of t
 export const INVALID_PROOF = 'the proof of the dialling node is invalid'
 /** Versions before 0.7.0 answer every invalid proof with `LACKS_SECRET`. */
 export const UNEXPLAINED_PROOF: string = `${INVALID_PROOF}: the clocks, secrets or cluster names differ`
+export const SILENT_NAME_SERVERS = 'no answer from the name servers'
 
 /** The first row applies of which the reason contains a text. The literal ones come from Node.js, ws and the links. */
 const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [
@@ -28,7 +29,7 @@ const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] =
     'check which server answers at that address, and its settings; the line may be down',
   ],
   [['certificate'], 'check the certificate at that address, and the clock of this machine'],
-  [['ENOTFOUND', 'EAI_AGAIN'], 'check the host name, and the name servers of this machine'],
+  [['ENOTFOUND', 'EAI_AGAIN', SILENT_NAME_SERVERS], 'check the host name, and the name servers of this machine'],
 ]
 
 /** Returns `undefined` if the reason says no more than that the other side is down or out of reach. */
