@@ -85,7 +85,7 @@ export class NodeSearch {
   /** The monotonic time until which an idle client postpones the search. */
   #restsUntilMs = 0
   #cancelNextDial: () => void = () => {}
-  /** The address that no other dial joins. */
+  /** The address that no other dial joins until its own is overdue. */
   #aloneUrl: string | undefined
   #isOver = false
 
@@ -247,7 +247,7 @@ export class NodeSearch {
       return
     }
     dial.cancelTimeout = timers.after(leftMs, () => this.#checkProgress(dial, timeoutMs))
-    if (dial.isOverdue === true || this.#isAlone(dial)) return
+    if (dial.isOverdue === true || this.#options.isSequential === true) return
     dial.isOverdue = true
     this.#skip(dial.url)
   }

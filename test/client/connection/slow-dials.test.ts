@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { awaitDial } from '../../../src/cli/connection/slow-dial.ts'
 import { connectOver } from '../../../src/client/client.ts'
+import { partsOf } from '../../../src/client/client-parts.ts'
 import type { DialStep, Transport } from '../../../src/core/ports.ts'
 import { ClusterViews } from '../../../src/diagnosis/cluster-views.ts'
 import { A, B, errorOf, virtual } from '../../support/virtual-client.ts'
@@ -52,6 +53,17 @@ describe('a client', () => {
     await time.advance(600)
     serve(B)
     await time.advance(5_000)
+    expect(kv.status).toBe('open')
+  })
+
+  it('fails over while the lookup of the address to which it returns hangs', async () => {
+    const { time, connect, serve } = withSlowNode({ 0: 'lookup' })
+    serve(B)
+    const kv = connect([A, B])
+    await time.advance(600)
+    partsOf(kv).link.returnTo(A)
+    expect(kv.status).toBe('connecting')
+    await time.advance(5_500)
     expect(kv.status).toBe('open')
   })
 
