@@ -15,3 +15,13 @@ it.each<[string[], Record<string, string>, boolean]>([
   expect(code).toBe(0)
   expect(progress.mock.calls.length > 0).toBe(isFollowed)
 })
+
+it('does not follow the progress of the dials for optional requests', async () => {
+  const { url } = await startNode()
+  await startNode({ name: 'other', seeds: [url] })
+  const progress = vi.spyOn(ReconnectingLink.prototype, 'dialProgressMs', 'get')
+  onTestFinished(() => progress.mockRestore())
+  const { code } = await run(['conflicts', '--url', url])
+  expect(code).toBe(0)
+  expect(new Set(progress.mock.contexts).size).toBe(1)
+})
