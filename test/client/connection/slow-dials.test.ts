@@ -5,6 +5,7 @@ import { seededRng } from '../../../sim/seeded-rng.ts'
 import { awaitDial } from '../../../src/cli/connection/slow-dial.ts'
 import { connectOver } from '../../../src/client/client.ts'
 import { partsOf } from '../../../src/client/client-parts.ts'
+import type { ReconnectingLink } from '../../../src/client/connection/reconnecting-link.ts'
 import type { DialStep, Transport } from '../../../src/core/ports.ts'
 import { ClusterViews } from '../../../src/diagnosis/cluster-views.ts'
 import { A, B, errorOf, virtual } from '../../support/virtual-client.ts'
@@ -61,7 +62,8 @@ describe('a client', () => {
     serve(B)
     const kv = connect([A, B])
     await time.advance(600)
-    partsOf(kv).link.returnTo(A)
+    const link = partsOf(kv).link as ReconnectingLink
+    link.returnTo(A)
     expect(kv.status).toBe('connecting')
     await time.advance(5_500)
     expect(kv.status).toBe('open')
