@@ -20,6 +20,7 @@ const IDLE_MEMBER = pod(950)
 
 function readsOf(writes: VersionVector, live: readonly string[] = [IDLE_MEMBER]): CursorReads {
   return {
+    hasMemberWithoutShortCursors: () => false,
     shortenCursor: (cursor) => shortenCursor(cursor, writes, live),
     restoreCursor: (short) => restoreCursor(short, writes),
   }
@@ -110,4 +111,23 @@ it('a complete cursor is restored whatever else the node has received', async ()
 it('a small cluster keeps the ids of earlier releases', () => {
   const text = cursorToText({ latestWrites: writesOf(5).toEntries(), restHash: undefined, at: AT })
   expect(eventIds(readsOf(writesOf(5)))(text)).toBe(text)
+})
+
+describe('while a member has an older version', () => {
+  function idAfter(pods: number): string {
+    const writes = writesOf(pods)
+    const text = cursorToText({ latestWrites: writes.toEntries(), restHash: undefined, at: AT })
+    return eventIds({ ...readsOf(writes), hasMemberWithoutShortCursors: () => true })(text)
+  }
+
+  it('an id keeps the form that it can resume from', () => {
+    expect(parseResumePoint(idAfter(60))?.cursor.latestWrites).toHaveLength(60)
+  })
+
+  it('an id still fits into a header', () => expect(idAfter(200).length).toBeLessThan(7_000))
+})
+
+it('an id with an impossible time resets', async () => {
+  const id = `~${'0'.repeat(16)}.zzzzzzzzzzz.0`
+  expect(readableResumePoint(await resume(id, writesOf(0)))).toBe(NO_CURSOR)
 })

@@ -43,7 +43,7 @@ it('keep-alives add no callbacks to the pending promise, and lose no event', asy
 it('refuses a client that loses its rights while the node catches up with its id', async () => {
   const client = { rights: ALL_RIGHTS, notReady: undefined, follow: () => {}, close: () => {} }
   const request = { query: new URLSearchParams({ lastEventId: `~${'0'.repeat(16)}.1.0` }), headers: {} } as HttpRequest
-  const reads = { shortenCursor: vi.fn(), restoreCursor: () => undefined }
+  const reads = { hasMemberWithoutShortCursors: vi.fn(), shortenCursor: vi.fn(), restoreCursor: () => undefined }
   const after = (_: number, call: () => void): (() => void) => {
     client.rights = NO_RIGHTS
     call()
