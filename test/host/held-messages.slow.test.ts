@@ -5,6 +5,7 @@ import { simulate } from '../../sim/index.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
+import type { EarlierWrites } from '../../src/wire/peer/signal-content.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 const SERIAL = { author: 'n1/1/0/0123456789', number: 1 }
@@ -15,7 +16,7 @@ function stage() {
   const api = {
     isReplicating: true,
     covers: (after: readonly unknown[]) => after.length > 0,
-    coversRest: () => true,
+    coversRest: (_: EarlierWrites): boolean => true,
     cover: (_: unknown, withinMs: number, done: (error: HearsayError | undefined) => void) =>
       void time.after(withinMs, () => done(undefined)),
   }
@@ -122,4 +123,20 @@ it('a message waits for the writes that its list omits', async () => {
   publish('a')
   await time.advance(1_000)
   expect(heard).toEqual(['a 500'])
+})
+
+it.each([
+  ['is released by a later message of its run', { ...SERIAL, number: 2 }, 100],
+  ['is not released by an earlier message', { ...SERIAL, number: 0 }, 60_000],
+  ['is not released by a message of another run', { author: 'n1/2/0/0123456789', number: 2 }, 60_000],
+])('a message with an unexplained hash %s', async (_, serial, atMs) => {
+  const { time, api, heard, held } = stage()
+  api.covers = () => true
+  api.cover = (_after, _withinMs, done) => void done(undefined)
+  api.coversRest = ({ restHash }) => restHash === 'explained'
+  const message = { kind: 'message', isShard: false, payload: new Uint8Array(0), after: [] } as const
+  held.add('n1', { ...message, channel: 'a', restHash: 'unexplained' }, SERIAL)
+  held.add('n1', { ...message, channel: 'b', restHash: 'explained' }, serial)
+  await time.advance(60_000)
+  expect(heard).toEqual([`a ${atMs}`, `b ${atMs}`])
 })

@@ -76,10 +76,21 @@ export class HeldMessages {
     return this.#api.covers(message.after) && this.#api.coversRest(message)
   }
 
+  /**
+   * The hash of a publisher that was far behind may never be explained. Its node only gains writes, so those before a
+   * later message include the omitted ones.
+   */
+  #isProvenBy({ message, serial }: Held, last: Held): boolean {
+    const isLater = last.serial.author === serial.author && last.serial.number > serial.number
+    if (message.restHash === undefined || !isLater) return false
+    return this.#api.covers(message.after) && this.#hasWritesBefore(last.message)
+  }
+
   #deliverReady(author: string, waiting: Held[]): void {
     for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
       const { message, serial } = first
-      if (!first.isDue && this.#api.isReplicating && !this.#hasWritesBefore(message)) {
+      const mayWait = !first.isDue && this.#api.isReplicating
+      if (mayWait && !this.#hasWritesBefore(message) && !this.#isProvenBy(first, waiting.at(-1) ?? first)) {
         this.#waitFor(author, waiting, first)
         return
       }
