@@ -8,10 +8,12 @@ import type { OriginId } from '../model/origin.ts'
 import type { ForgottenFetchBody, ForgottenOffer, ForgottenQuery, Heartbeat } from '../protocol/message.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Effects } from '../state/effects.ts'
-import type { ForgottenRuns } from './forgotten-runs.ts'
+import { type ForgottenRuns, RUNS_MAX } from './forgotten-runs.ts'
 
 /** The maximum number of forgotten runs in one message. */
 export const RUNS_SENT_MAX = 4_096
+/** At this number, the hashes of fetched lists are dropped, and each list may be fetched once more. */
+const FETCHED_HASHES_MAX = 1_024
 
 interface Parts {
   readonly options: Pick<ReplicaOptions, 'wholeListMax' | 'exchangeTimeoutMs'>
@@ -22,6 +24,8 @@ interface Parts {
 
 interface Fetch {
   readonly peer: string
+  /** The hash of the list that the peer has offered. */
+  readonly hash: string
   readonly width: number
   /** When the query was sent or its answer last made progress, in monotonic ms. */
   heardMs: number
@@ -29,6 +33,8 @@ interface Fetch {
 
 export class ForgottenFetches {
   readonly #parts: Parts
+  /** The lists that were fetched at the limit of names. They keep differing, but another copy would add nothing. */
+  readonly #fetchedHashes = new Set<string>()
   #fetch: Fetch | undefined
 
   constructor(parts: Parts) {
@@ -38,8 +44,9 @@ export class ForgottenFetches {
   receive(from: string, heartbeat: Heartbeat, body: ForgottenFetchBody, nowMs: number): void {
     if (body.kind === 'forgottenOffer') this.#receiveOffer(from, heartbeat, body, nowMs)
     else if (body.kind === 'forgottenQuery') this.#answer(from, body)
-    else if (body.isExplained) this.forgetPeer(from)
-    else if (this.#fetch?.peer === from) this.#ask(from, this.#fetch.width, nowMs)
+    else if (this.#fetch?.peer !== from) return
+    else if (body.isExplained) this.#finish(this.#fetch)
+    else this.#ask(this.#fetch, nowMs)
   }
 
   /** A long message from `peer` is arriving: a part of the answer, or a message ahead of it. */
@@ -55,17 +62,24 @@ export class ForgottenFetches {
   #receiveOffer(from: string, { forgottenHash }: Heartbeat, { count }: ForgottenOffer, nowMs: number): void {
     const { forgottenRuns, options } = this.#parts
     const isBusy = this.#fetch !== undefined && nowMs - this.#fetch.heardMs < options.exchangeTimeoutMs
-    if (isBusy || forgottenHash === forgottenRuns.hash()) return
+    if (isBusy || forgottenHash === forgottenRuns.hash() || this.#fetchedHashes.has(forgottenHash)) return
     // The node with the shorter list asks first. Otherwise a new node would send back the part that it has received.
-    if (count >= forgottenRuns.size) this.#ask(from, 0, nowMs)
+    if (count >= forgottenRuns.size) this.#ask({ peer: from, hash: forgottenHash, width: 0 }, nowMs)
   }
 
-  #ask(peer: string, refusedWidth: number, nowMs: number): void {
+  #finish({ hash }: Fetch): void {
+    this.#fetch = undefined
+    if (this.#parts.forgottenRuns.size < RUNS_MAX) return
+    if (this.#fetchedHashes.size >= FETCHED_HASHES_MAX) this.#fetchedHashes.clear()
+    this.#fetchedHashes.add(hash)
+  }
+
+  #ask({ peer, hash, width: refusedWidth }: Omit<Fetch, 'heardMs'>, nowMs: number): void {
     const { forgottenRuns, options, effects } = this.#parts
     const width = nextWidth(options.wholeListMax, refusedWidth)
     const needsAll = width > Math.min(forgottenRuns.size, RUNS_SENT_MAX)
     const list = needsAll ? { runs: [], restHash: undefined } : forgottenRuns.abridged(width)
-    this.#fetch = { peer, width, heardMs: nowMs }
+    this.#fetch = { peer, hash, width, heardMs: nowMs }
     effects.send([peer], { kind: 'forgottenQuery', ...list })
   }
 
