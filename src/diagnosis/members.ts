@@ -46,10 +46,12 @@ export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' |
   })
 }
 
-/** A seed that is merely down is left to `checkMembers`. */
+const ADVICE_ON_SILENCE = 'check that its machine is running, and the line, firewalls and proxies on the way'
+
+/** A seed at which nothing listens is left to `checkMembers`. */
 function checkDials({ name, seedFailures = [] }: StatusReport): readonly Finding[] {
   return seedFailures.flatMap(({ seed, reason }) => {
-    const advice = adviceOnDial(reason)
+    const advice = adviceOnDial(reason) ?? (reason.includes('ETIMEDOUT') ? ADVICE_ON_SILENCE : undefined)
     return advice === undefined
       ? []
       : findingsOf('seeds')('warn', `${name} cannot dial its seed ${seed}: ${reason}`, advice)

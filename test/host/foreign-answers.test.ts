@@ -36,6 +36,7 @@ it.each([
   [REFUSED + CLOCK_BEHIND, 'synchronize the clocks'],
   [REDIRECT, 'which server answers'],
   ['ETIMEDOUT: no answer from the name servers', 'the name servers of this machine'],
+  ['ETIMEDOUT: no answer within 5000 ms', 'firewalls and proxies'],
   ['certificate is not yet valid', 'the clock of this machine'],
 ])('serves, and explains: %s', async (reason, advice) => {
   const { host, logged, stage } = await returned({ reason })
