@@ -15,7 +15,13 @@ const ORIGIN = 'n1/1/0/aaaaaaaaaa'
 const START_MS = unixMsFromHlc(0)
 
 function callAt(time: number) {
-  return { time, version: { time, origin: ORIGIN }, seen: new Map([[ORIGIN, time - 1]]), clockMs: START_MS }
+  return {
+    time,
+    version: { time, origin: ORIGIN },
+    seen: new Map([[ORIGIN, time - 1]]),
+    clockMs: START_MS,
+    slowestWallMs: START_MS,
+  }
 }
 
 const SET = { ...callAt(10), role: 'change', how: 'set', number: 7, writes: new Map([['field', 10]]) }
@@ -36,7 +42,6 @@ function totalsAfter({
     allOf: () => [SET, TOUCH],
     of: () => [SET],
     countedAdditions: () => [],
-    contentOf: () => SET,
     latestContentOf: () => SET,
   }
   const neverAgreed = { agreedMs: () => Number.POSITIVE_INFINITY } as unknown as AgreedExpiry

@@ -233,7 +233,9 @@ describe('a refusal of n1 after the clock of n2 was far ahead', () => {
   it('breaks I45 if that clock has left no trace', () => {
     const scene = afterWrongClock()
     const host = scene.node('n1').host ?? expect.unreachable()
-    vi.spyOn(host, 'write').mockImplementation((_, done) => done(new HearsayError('ERR_CLOCK_SKEW', 'no'), undefined))
+    vi.spyOn(host, 'write').mockImplementation((_, done) =>
+      done(new HearsayError('ERR_CLOCK_SKEW', 'no'), undefined, undefined),
+    )
     expect(() => {
       for (const untilMs of new Recovery(scene).probe()) scene.world.run(untilMs)
     }).toThrow(/on n1 fails: ERR_CLOCK_SKEW/)

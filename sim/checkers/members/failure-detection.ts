@@ -12,6 +12,7 @@ import type { Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Fault } from '../../faults/index.ts'
+import { STRANGER } from '../../faults/network/stranger.ts'
 import { isShop } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { isLineTooSlow } from '../../oracle/line-delays.ts'
@@ -32,12 +33,11 @@ const PAUSE_HARMLESS_MS = 1_000
 /** A node paused for less than this must not be declared dead, since it can still refute the suspicion. */
 const PAUSE_TOLERATED_MS = 3_000
 
-/** The only reasons to close a dial that makes progress. The last one is that of the fault `stranger`. */
+/** The only reasons to close a dial that makes progress. */
 const DIAL_IS_NEEDLESS: readonly string[] = [
   'the node is closing',
   'the client was closed',
   'another node has answered first',
-  'gone',
 ]
 
 /** These faults disturb neither processes nor the messages between them. */
@@ -117,7 +117,7 @@ export class FailureDetection extends SceneChecker implements Checker {
 
   #checkSlowDials(): void {
     for (const { from, to, reason } of this.scene.network.abandonedDials.splice(0))
-      if (!DIAL_IS_NEEDLESS.includes(reason))
+      if (from !== STRANGER && !DIAL_IS_NEEDLESS.includes(reason))
         throw this.broken(`${from} gave up a dial of ${to} that made progress: ${reason}`)
   }
 

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { simulate } from '../../../sim/index.ts'
+import { holds } from '../program/simulate-setup.ts'
 
 it('a shop with a round trip of 1.4 s and dials of 16 s links again, and stays linked', async () => {
   const { error } = await simulate({
@@ -16,4 +17,17 @@ it('a shop with a round trip of 1.4 s and dials of 16 s links again, and stays l
     },
   })
   expect(error).toBeUndefined()
+})
+
+it('does not blame a stranger for giving up its own slow dials', async () => {
+  const during = { atMs: 1_000, forMs: 2_000, node: 'n2' }
+  await holds({
+    nodes: 2,
+    seconds: 3,
+    faults: [
+      { kind: 'slowDial', ...during, dialMs: 1_800 },
+      { kind: 'stranger', ...during, door: 'peers', says: 'garbage', everyMs: 12 },
+    ],
+    workload: (cluster) => cluster.sleep(3_000),
+  })
 })
