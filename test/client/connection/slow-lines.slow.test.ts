@@ -88,8 +88,8 @@ it('gives a dial more time after one has timed out', async () => {
   net.dial = (address, events) =>
     dial(address, {
       ...events,
-      opened: () => void time.after(3_000, events.opened),
-      frame: (bytes) => void time.after(4_000, () => events.frame(bytes)),
+      opened: () => void time.after(6_000, events.opened),
+      frame: (bytes) => void time.after(1_000, () => events.frame(bytes)),
     })
   const kv = client()
   await time.advance(13_000)
