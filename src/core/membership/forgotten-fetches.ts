@@ -3,7 +3,7 @@
  * its own list, abridged, and gets the runs that it lacks. It asks one peer at a time, so a new node gets one copy.
  */
 
-import { nextWidth } from '../model/change-journal.ts'
+import { nextWidth, sendingMsOf } from '../model/change-journal.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ForgottenFetchBody, ForgottenOffer, ForgottenQuery, Heartbeat } from '../protocol/message.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
@@ -27,6 +27,10 @@ interface Fetch {
   /** The hash of the list that the peer has offered. */
   readonly hash: string
   readonly width: number
+  /** The run of this node that has accepted the offer. */
+  readonly run: OriginId
+  /** How long a slow line needs for the runs that this node lacks. */
+  readonly sendingMs: number
   /** When the query was sent or its answer last made progress, in monotonic ms. */
   heardMs: number
 }
@@ -60,11 +64,21 @@ export class ForgottenFetches {
 
   /** A peer repeats its offer while the lists differ, so a lost message needs no retry of its own. */
   #receiveOffer(from: string, { forgottenHash }: Heartbeat, { count }: ForgottenOffer, nowMs: number): void {
-    const { forgottenRuns, options } = this.#parts
-    const isBusy = this.#fetch !== undefined && nowMs - this.#fetch.heardMs < options.exchangeTimeoutMs
-    if (isBusy || forgottenHash === forgottenRuns.hash() || this.#fetchedHashes.has(forgottenHash)) return
+    const { forgottenRuns, effects } = this.#parts
+    if (this.#isBusy(nowMs) || forgottenHash === forgottenRuns.hash() || this.#fetchedHashes.has(forgottenHash)) return
     // The node with the shorter list asks first. Otherwise a new node would send back the part that it has received.
-    if (count >= forgottenRuns.size) this.#ask({ peer: from, hash: forgottenHash, width: 0 }, nowMs)
+    if (count < forgottenRuns.size) return
+    const sendingMs = sendingMsOf(count - forgottenRuns.size)
+    this.#ask({ peer: from, hash: forgottenHash, width: 0, run: effects.heartbeat.origin, sendingMs }, nowMs)
+  }
+
+  /** The rule `oneCopy`. A previous run gets no extra time, since a peer drops the query of a forgotten one. */
+  #isBusy(nowMs: number): boolean {
+    if (this.#fetch === undefined) return false
+    const { options, effects } = this.#parts
+    const { run, sendingMs, heardMs } = this.#fetch
+    const extraMs = run === effects.heartbeat.origin ? sendingMs : 0
+    return nowMs - heardMs < options.exchangeTimeoutMs + extraMs
   }
 
   #finish({ hash }: Fetch): void {
@@ -74,13 +88,13 @@ export class ForgottenFetches {
     this.#fetchedHashes.add(hash)
   }
 
-  #ask({ peer, hash, width: refusedWidth }: Omit<Fetch, 'heardMs'>, nowMs: number): void {
+  #ask(previous: Omit<Fetch, 'heardMs'>, nowMs: number): void {
     const { forgottenRuns, options, effects } = this.#parts
-    const width = nextWidth(options.wholeListMax, refusedWidth)
+    const width = nextWidth(options.wholeListMax, previous.width)
     const needsAll = width > Math.min(forgottenRuns.size, RUNS_SENT_MAX)
     const list = needsAll ? { runs: [], restHash: undefined } : forgottenRuns.abridged(width)
-    this.#fetch = { peer, hash, width, heardMs: nowMs }
-    effects.send([peer], { kind: 'forgottenQuery', ...list })
+    this.#fetch = { ...previous, width, heardMs: nowMs }
+    effects.send([previous.peer], { kind: 'forgottenQuery', ...list })
   }
 
   #answer(peer: string, { runs, restHash }: ForgottenQuery): void {

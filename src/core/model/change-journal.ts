@@ -70,3 +70,11 @@ export class ChangeJournal<Value> {
     return rest.equals(wanted) ? undone : undefined
   }
 }
+
+/** A line of 256 kbit/s carries about this much of a list. */
+const RUNS_PER_SECOND = 500
+
+/** How long a slow line needs for this many runs, rounded down to whole seconds, so 0 for a short list. */
+export function sendingMsOf(runs: number): number {
+  return 1_000 * Math.floor(runs / RUNS_PER_SECOND)
+}

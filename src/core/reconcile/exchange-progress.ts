@@ -3,14 +3,13 @@
  * times. While its link is down it is suspended instead, for as long as the responder keeps the snapshot.
  */
 
+import { sendingMsOf } from '../model/change-journal.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 
 export type ExchangeTimeouts = Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax' | 'snapshotTimeoutMs'>
 
 /** A peer that waits for a suspended exchange says so at every tick. After a longer pause, its wait begins again. */
 const CONTEST_PAUSE_MS_MAX = 1_000
-/** A line of 256 kbit/s carries about this much of a vector. */
-const ORIGINS_PER_SECOND = 500
 
 /** Other classes only read the fields. All times are monotonic. */
 export class ExchangeProgress {
@@ -50,7 +49,7 @@ export class ExchangeProgress {
 
   /** A first request with this many origins must not be repeated while a slow line still carries it. */
   allowForRequest(origins: number): void {
-    this.#sendingMs = 1_000 * Math.floor(origins / ORIGINS_PER_SECOND)
+    this.#sendingMs = sendingMsOf(origins)
   }
 
   /** A reply has arrived. */
@@ -64,6 +63,12 @@ export class ExchangeProgress {
   /** Restarts the timeout while no reply can be expected, for example because it is queued after a long message. */
   postpone(nowMs: number): void {
     this.heardMs = nowMs
+  }
+
+  /** Like `postpone`, but the earlier timeouts no longer count either. */
+  restartRetries(nowMs: number): void {
+    this.heardMs = nowMs
+    this.#retries = 0
   }
 
   suspend(): void {
