@@ -11,7 +11,10 @@ import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.
 import { MemoryNet } from '../../support/memory-net.ts'
 import { PEER_ORIGIN } from '../../support/peer.ts'
 import { startServer } from '../../support/session-server.ts'
-import { REAL_TIME } from '../../support/standalone-host.ts'
+import { REAL_TIME, StandaloneHost } from '../../support/standalone-host.ts'
+
+/** A tick would collect the old tombstones of these tests. */
+const WITHOUT_TICKS = { ...REAL_TIME, after: () => () => {} }
 
 const value = new Uint8Array(1)
 const live = (key: string, time: number, expiresAt?: number): Entry =>
@@ -25,7 +28,7 @@ function twoNodes(shared: readonly Entry[]) {
   const net = new MemoryNet(REAL_TIME)
   const connect = connectOver({ transport: net, timers: REAL_TIME })
   const [a, b] = ['ws://a:1', 'ws://b:1'].map((address) => {
-    const { host } = startServer(net, REAL_TIME, address)
+    const { host } = startServer(net, REAL_TIME, address, { host: new StandaloneHost(WITHOUT_TICKS) })
     host.merge(shared)
     return { host, client: connect<Uint8Array>(address, { codec: bytes }) }
   })
