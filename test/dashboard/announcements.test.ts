@@ -1,6 +1,5 @@
 /** What the dashboard announces about a cluster, given the real findings of the diagnosis. */
 
-import { depth } from '../support/depth.ts'
 import { describe, expect, it } from 'vitest'
 import type { MemberReport, StatusReport } from '../../src/core/protocol/report.ts'
 import { type Announcement, announcementsOf } from '../../src/dashboard/health/announcements.ts'
@@ -11,6 +10,7 @@ import { graphOf } from '../../src/dashboard/picture/cluster-graph.ts'
 import { layOut } from '../../src/dashboard/picture/layout.ts'
 import { diagnose } from '../../src/diagnosis/diagnosis.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
+import { depth } from '../support/depth.ts'
 import { memberReport } from '../support/peer.ts'
 
 type Answer = NodeInspection & { readonly name: string }
