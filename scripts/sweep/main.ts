@@ -73,7 +73,8 @@ async function sweep(target: Target): Promise<void> {
   )
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
-  if (judgesStatistics || target.isFixed) failures.push(...missedCounters(target, tally))
+  failures.push(...missedCounters({ scenario, seeds, reaches: target.strikes ?? {} }, tally))
+  if (judgesStatistics) failures.push(...missedCounters(target, tally))
 }
 
 for (const target of TARGETS) await sweep(target)
