@@ -202,6 +202,16 @@ export class FloorsRaised {
     return knowledge.isShort || knowledge.members.get(nameOf(write.origin)) !== write.origin
   }
 
+  /**
+   * As `isCollectedAheadOf` for the expiry marker of a value that ended at the HLC `endedAt`: whether a node removed it
+   * without having `element`, and has itself collected early beyond that end.
+   */
+  isUnmarkedAheadOf(removal: Death, marker: Version, element: Version, endedAt: number): boolean {
+    if (!this.isRemovedWithout(removal, element)) return false
+    const raises = this.#earlyRaisesWithout(element, { ...marker, key: removal.key }, endedAt)
+    return raises.some(({ node }) => node === nameOf(removal.origin))
+  }
+
   isRemovedWithout(removal: Version, write: Version): boolean {
     return this.#sweeps.get(versionKey(removal))?.seen.covers(write) === false
   }

@@ -53,6 +53,29 @@ describe('an early sweep by a node that lacks the touch of a current member', ()
   })
 })
 
+describe('an element that arrives after a node has removed the expiry marker of its value', () => {
+  const ELEMENT = { origin: 'b/1/0/aaaaaaaaaa', time: 10 }
+  const ENDED_AT = 20
+
+  function mayOutlive({ collector = 'a', floor = ENDED_AT, hasElement = false }): boolean {
+    const { replica, origin } = ReplicaBench.ready('a')
+    const floors = new FloorsRaised()
+    const removal = liveEntry(shardPrefixOf('k', ''), 30, origin, new Uint8Array(), 0, REMOVED)
+    floors.logged(collector, { kind: 'earlyFloor', ...collectionUpTo(floor) }, replica)
+    if (hasElement) replica.coverage.noteWrite(ELEMENT.origin, ELEMENT.time)
+    floors.logged('a', { kind: 'write', origin, upTo: removal.time, entries: [removal] }, replica)
+    return floors.isUnmarkedAheadOf(removal, { origin, time: 15 }, ELEMENT, ENDED_AT)
+  }
+
+  it('may outlive the value if that node has collected early', () => {
+    expect(mayOutlive({})).toBe(true)
+  })
+
+  it.each([{ collector: 'c' }, { floor: ENDED_AT - 1 }, { hasElement: true }])('must not with %o', (facts) => {
+    expect(mayOutlive(facts)).toBe(false)
+  })
+})
+
 describe('an almost empty cache that collects a tombstone ahead of its commit', () => {
   function mayReviveValue(chargedBytes: number): boolean {
     const { replica } = ReplicaBench.ready('a', { replica: { memoryBytesMax: 100_000, evictPrefixes: ['k'] } })

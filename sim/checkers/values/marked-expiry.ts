@@ -12,7 +12,7 @@ import {
   valueVersionOf,
 } from '../../../src/core/model/entry.ts'
 import { elementOf } from '../../../src/core/model/hidden-key.ts'
-import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
+import { hlcFromUnixMs, unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { readMarkers } from '../../../src/core/values/markers.ts'
 import type { Value } from '../../../src/core/values/value.ts'
@@ -116,5 +116,10 @@ function hasOutlived(scene: Scene, entry: Entry, ask: MadeOperation, others: rea
   const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
   const markerWrites = ledger.writesOf(ask.marker?.key ?? '').filter(({ time }) => time > ask.version.time)
   const isSweptEarly = mayBeForgotten && markerWrites.some((one) => ledger.isSweptWithout(one, version))
-  return !ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly) && !ledger.isCornerCase(entry.key, entry)
+  if (ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly)) return false
+  // Above its backlog budget, a node does not wait for the element either, as with the tombstone of a plain value.
+  const isSweptAhead = markerWrites.some((one) =>
+    ledger.isUnmarkedAheadOf(one, ask.version, version, hlcFromUnixMs(endOf(ask))),
+  )
+  return !ledger.exemptions.grant('writeOfLaggingMember', isSweptAhead) && !ledger.isCornerCase(entry.key, entry)
 }
