@@ -43,7 +43,14 @@ describe('scenarios', () => {
 })
 
 describe('a scenario that is generated from the seed', () => {
-  const DRAWN_BY_PROGRAM = ['reverts', 'read-batches', 'lost-writes', 'mirrored-batches', 'mirrored-transactions']
+  const DRAWN_BY_PROGRAM = [
+    'reverts',
+    'read-batches',
+    'lost-writes',
+    'mirrored-batches',
+    'mirrored-transactions',
+    'wiped-leases',
+  ]
 
   it.each(DRAWN_BY_PROGRAM)('differs between seeds in what its program does: %s', async (name) => {
     const first = await runScenario(name, scenarioPlan(name, 1))

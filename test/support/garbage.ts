@@ -4,11 +4,18 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** The number of these objects that survive a full garbage collection. */
+/** V8 itself can refer to an object for a moment, such as while it optimizes a function in the background. */
+const COLLECTIONS_MAX = 5
+
+/** The number of these objects that survive several full garbage collections. */
 export async function survivorsOf(objects: readonly WeakRef<object>[]): Promise<number> {
-  // A weak reference keeps its object until the end of the turn in which it was made.
-  await setImmediate()
+  let survivors = objects.length
   setFlagsFromString('--expose-gc')
-  runInNewContext('gc')()
-  return objects.filter((object) => object.deref() !== undefined).length
+  for (let collections = 0; collections < COLLECTIONS_MAX && survivors > 0; collections++) {
+    // A weak reference keeps its object until the end of the turn in which it was made or read.
+    await setImmediate()
+    runInNewContext('gc')()
+    survivors = objects.filter((object) => object.deref() !== undefined).length
+  }
+  return survivors
 }
