@@ -7,13 +7,14 @@ import { HearsayError } from '../../core/errors.ts'
 const CHECK_MS = 20
 
 /**
- * Resolves once a client with `failFast` has connected, has failed at every address, or was closed. Rejects with
- * `ERR_UNREACHABLE` if its dials make no progress for `timeoutMs`.
+ * Resolves once a client with `failFast` has connected, has failed at every address, or was closed, or once `stop` aborts.
+ * Rejects with `ERR_UNREACHABLE` if its dials make no progress for `timeoutMs`.
  */
-export async function awaitDial(client: object, timeoutMs: number): Promise<void> {
+export async function awaitDial(client: object, timeoutMs: number, stop?: AbortSignal): Promise<void> {
   const { link, clock, timers } = partsOf(client)
   let progressMs = clock.monoMs()
   while (link.status === 'connecting' && link.refusal === undefined) {
+    if (stop?.aborted === true) return
     progressMs = Math.max(progressMs, link.dialProgressMs)
     if (clock.monoMs() - progressMs >= timeoutMs)
       throw new HearsayError(link.lastCode, `no node answered within ${timeoutMs} ms: ${link.lastReason}`)
