@@ -115,3 +115,8 @@ describe('a staleness that a starting node has adopted from a peer that then sto
     expect(isTooLow(0.5)).toBe(true)
   })
 })
+
+it('I12 measures the lag of the stable time by clocks that are all behind', () => {
+  const plan = planWith({ seed: 1, nodes: 2, clients: 0, lengthMs: 3_000, steps: [], clocksMs: [-29_000, -29_000] })
+  expect(runPlan(plan).violation).toBeUndefined()
+})
