@@ -26,6 +26,7 @@ export type {
 } from '../core/protocol/report.ts'
 export type { ConflictsOptions, HistoryOptions, PrefixMemoryOptions } from './admin.ts'
 export type { CallOptions } from './calls/call-options.ts'
+export type { TracedCall } from './calls/call-tracing.ts'
 export type { RangeOptions } from './calls/range-options.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'
 export type { DecodeOptions } from './codecs/value-decoder.ts'

@@ -36,16 +36,18 @@ function start(runtime: string, permissions: readonly string[], args: readonly s
 }
 
 describe.each(['bun', 'deno'])('under %s', (runtime) => {
-  it('an embedded node without a folder stores a value, and closes', async () => {
+  it('an embedded node without a folder stores a value, publishes a call for a tracer, and closes', async () => {
     const folder = projectFolder(`
       const { createNode } = ${importOf('hearsay')}
       const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error' })
       await node.put('greeting', 'hello')
+      const { tracingChannel } = await import('node:diagnostics_channel')
+      tracingChannel('hearsay:call').subscribe({ asyncEnd: (call) => console.log(call.operation, call.key) })
       console.log(await node.get('greeting'))
       await node.close()`)
     const program = start(runtime, NODE, ['app.mjs'], folder)
     await program.ended
-    expect(program.stdout.text).toBe('hello\n')
+    expect(program.stdout.text).toBe('get greeting\nhello\n')
   })
 
   it('a local cluster pauses its nodes, and takes actions from a shell', async () => {

@@ -350,7 +350,7 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     await kv.batch(
       Object.entries({ a: '1', b: 'broken', c: '3', d: '4' }).map(([key, value]) => ({ type: 'put', key, value })),
     )
-    const message = '"flags/b": the codec wide cannot decode the value'
+    const message = '"flags/b": the codec wide cannot decode the value: this value is invalid'
     for (const read of [() => kv.get('b'), () => kv.getEntry('b')])
       await expect(read()).rejects.toMatchObject({ code: 'ERR_INVALID_VALUE', message })
     const heard: string[][] = []

@@ -33,6 +33,9 @@ const REMEDIES = new Map([
   ['Promise', 'await it first'],
 ])
 
+/** A schema library may list a problem for each element of a large value. The error's `cause` has them all. */
+const REASON_CHARS_MAX = 1_000
+
 /** The codecs that `strictCodec` has returned. */
 const strictCodecs = new WeakSet<object>()
 
@@ -44,13 +47,13 @@ const strictCodecs = new WeakSet<object>()
  * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, NaN becomes null, and a field
  * with `undefined` is omitted. A promise, Map or Set becomes `{}`, usually with a warning.
  */
-export const json: JsonCodec = strictCodec<unknown>({
+export const json: JsonCodec = builtInCodec<unknown>({
   name: 'json',
   encode: (value) => encodeText(jsonTextOf(value)),
   decode: (stored) => JSON.parse(decodeText(stored)),
 }) as JsonCodec
 
-const pooledJson = strictCodec<unknown>({ ...json, encode: (value) => encodeIntoPool(jsonTextOf(value)) })
+const pooledJson = builtInCodec<unknown>({ ...json, encode: (value) => encodeIntoPool(jsonTextOf(value)) })
 
 /** Returns an equivalent codec whose results may share a buffer, for callers that keep the bytes only briefly. */
 export function pooled<V>(codec: Codec<V>): Codec<V> {
@@ -95,7 +98,7 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** Strings as UTF-8. Refuses strings that are not well-formed Unicode with `ERR_INVALID_VALUE`. */
-export const string: Codec<string> = strictCodec({
+export const string: Codec<string> = builtInCodec({
   name: 'string',
   encode(value) {
     // The encoder would silently replace a lone surrogate by U+FFFD.
@@ -110,7 +113,7 @@ export const string: Codec<string> = strictCodec({
  * Byte arrays, copied on each write and read, so that a caller may reuse or modify its buffers. Without the copies,
  * replicas could store different bytes under one version, and their fingerprints would never agree again.
  */
-export const bytes: Codec<Uint8Array> = strictCodec({
+export const bytes: Codec<Uint8Array> = builtInCodec({
   name: 'bytes',
   encode(value) {
     if (!isBytes(value)) throw invalidValue('the codec bytes takes a Uint8Array')
@@ -119,8 +122,13 @@ export const bytes: Codec<Uint8Array> = strictCodec({
   decode: (stored) => new Uint8Array(stored),
 })
 
+/** The errors of parsers quote the stored value, and messages reach logs, so these codecs keep them in `cause`. */
+export function builtInCodec<V>(codec: Codec<V>): Codec<V> {
+  return strictCodec(codec, (message) => message)
+}
+
 /** Wraps `codec` so that each error it throws becomes `ERR_INVALID_VALUE`. */
-export function strictCodec<V>(codec: Codec<V>): Codec<V> {
+export function strictCodec<V>(codec: Codec<V>, explain: typeof withReason = withReason): Codec<V> {
   if (strictCodecs.has(codec)) return codec
   if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {
     throw new HearsayError('ERR_INVALID_ARGUMENT', 'a codec has the functions encode and decode')
@@ -132,7 +140,7 @@ export function strictCodec<V>(codec: Codec<V>): Codec<V> {
         const encoded: unknown = codec.encode(value)
         if (isBytes(encoded)) return encoded
       } catch (error) {
-        throw invalidValue(`the codec ${codec.name} cannot encode the value`, error)
+        throw invalidValue(explain(`the codec ${codec.name} cannot encode the value`, error), error)
       }
       throw invalidValue(`the codec ${codec.name} did not encode to a Uint8Array`)
     },
@@ -140,12 +148,20 @@ export function strictCodec<V>(codec: Codec<V>): Codec<V> {
       try {
         return codec.decode(stored)
       } catch (error) {
-        throw invalidValue(`the codec ${codec.name} cannot decode the value`, error)
+        throw invalidValue(explain(`the codec ${codec.name} cannot decode the value`, error), error)
       }
     },
   }
   strictCodecs.add(strict)
   return strict
+}
+
+/** Appends what a codec has thrown, on one line. */
+function withReason(message: string, thrown: unknown): string {
+  const text: unknown = (thrown as Error | undefined)?.message ?? thrown
+  const reason = typeof text === 'string' ? text.replace(/\s+/g, ' ').trim() : ''
+  if (reason === '') return message
+  return `${message}: ${reason.length > REASON_CHARS_MAX ? `${reason.slice(0, REASON_CHARS_MAX)}…` : reason}`
 }
 
 function invalidValue(message: string, cause?: unknown): HearsayError {

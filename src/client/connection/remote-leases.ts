@@ -31,6 +31,7 @@ export class RemoteLeases implements LeaseSource {
   readonly clock: Clock
   readonly timers: Timers
   readonly route: QuorumRoute
+  readonly nodeName = (): string | undefined => this.route.homeLink.node?.name
   #lastId = 0
 
   constructor(route: QuorumRoute, clock: Clock, timers: Timers) {

@@ -6,6 +6,8 @@ import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
 import { abortedError, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
+import { subjectOfKey } from '../calls/call-subjects.ts'
+import { traced } from '../calls/call-tracing.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import { Deadline } from '../calls/deadline.ts'
 import { type CallTable, callTable, checkCall, STRICT, uses } from '../calls/option-rules.ts'
@@ -47,7 +49,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   const works = new Map<HeldLease<V>, Promise<unknown>>()
   const waiting = new Set<(error: HearsayError) => void>()
   let isClosed = false
-  const acquire = async (name: string, options?: LeaseOptions, noVoters?: OnNoVoters): Promise<HeldLease<V>> => {
+  const acquireAndKeep = async (name: string, options?: LeaseOptions, noVoters?: OnNoVoters): Promise<HeldLease<V>> => {
     if (isClosed) throw closedError()
     const lease = await acquireLease(source, codec, name, options, waiting, noVoters)
     if (isClosed) {
@@ -58,6 +60,11 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     lease.signal.addEventListener('abort', () => held.delete(lease), { once: true })
     return lease
   }
+  const acquire = traced(acquireAndKeep, (_, name) => ({
+    operation: 'acquire',
+    ...subjectOfKey('', name),
+    target: source,
+  }))
   const lead: Elections<V>['lead'] = async (name, work, options) => {
     if (typeof work !== 'function') throw invalidArgument('lead needs a function that does the work')
     checkCall(ELECTION_CALLS.lead, options)

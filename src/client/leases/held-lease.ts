@@ -2,9 +2,9 @@
 
 import { STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
-import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'
 import { failedCall } from '../calls/call-promise.ts'
+import { traceMethods } from '../calls/call-tracing.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import { type CallTable, callTable, checkOptions, LENIENT } from '../calls/option-rules.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -17,8 +17,7 @@ export class HeldLease<V> implements Lease<V> {
   readonly name: string
   readonly token: number
   isReleased = false
-  readonly #clock: Clock
-  readonly #timers: Timers
+  readonly #source: LeaseSource
   #cancelTimer: () => void = () => {}
   readonly #codec: Codec<V>
   readonly #handle: LeaseHandle
@@ -33,14 +32,13 @@ export class HeldLease<V> implements Lease<V> {
   #saving: { readonly value: Uint8Array; readonly settle: (failure?: Promise<never>) => void }[] = []
 
   constructor(
-    { clock, timers }: LeaseSource,
+    source: LeaseSource,
     codec: Codec<V>,
     name: string,
     handle: LeaseHandle,
     { token, deadlineMs, state }: Extract<LeaseEvent, { readonly kind: 'held' }>,
   ) {
-    this.#clock = clock
-    this.#timers = timers
+    this.#source = source
     this.#codec = codec
     this.#handle = handle
     this.name = name
@@ -48,6 +46,14 @@ export class HeldLease<V> implements Lease<V> {
     this.#extend(deadlineMs)
     this.#state = state
     this.#watchDeadline()
+  }
+
+  static {
+    traceMethods(HeldLease.prototype, ['save', 'release'], (lease, method) => ({
+      operation: `lease.${method}`,
+      key: lease.name,
+      target: lease.#source,
+    }))
   }
 
   get isHeld(): boolean {
@@ -69,7 +75,7 @@ export class HeldLease<V> implements Lease<V> {
 
   /** The monotonic clock may stop while the machine is suspended. */
   #untilDeadlineMs(): number {
-    return Math.min(this.#deadlineMs - this.#clock.monoMs(), this.#deadlineWallMs - this.#clock.wallMs())
+    return Math.min(this.#deadlineMs - this.#source.clock.monoMs(), this.#deadlineWallMs - this.#source.clock.wallMs())
   }
 
   get signal(): AbortSignal {
@@ -158,12 +164,12 @@ export class HeldLease<V> implements Lease<V> {
   #extend(deadlineMs: number): void {
     if (this.#deadlineMs > 0 && !this.isKept) return
     this.#deadlineMs = deadlineMs
-    this.#deadlineWallMs = this.#clock.wallMs() + deadlineMs - this.#clock.monoMs()
+    this.#deadlineWallMs = this.#source.clock.wallMs() + deadlineMs - this.#source.clock.monoMs()
   }
 
   /** A local timer is needed, since a node that has stopped sends no event. */
   #watchDeadline(): void {
-    this.#cancelTimer = this.#timers.after(Math.max(1, this.#deadlineMs - this.#clock.monoMs()), () => {
+    this.#cancelTimer = this.#source.timers.after(Math.max(1, this.#deadlineMs - this.#source.clock.monoMs()), () => {
       if (this.isHeld) this.#watchDeadline()
     })
   }

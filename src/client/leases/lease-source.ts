@@ -2,9 +2,10 @@
 
 import type { Timers } from '../../core/ports.ts'
 import type { LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
+import type { CallTarget } from '../calls/call-tracing.ts'
 import type { InitialDelay } from '../calls/deadline.ts'
 
-export interface LeaseSource extends InitialDelay {
+export interface LeaseSource extends InitialDelay, CallTarget {
   readonly timers: Timers
   /** Deadlines in events refer to `clock`. The listener is never called synchronously. */
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle

@@ -10,6 +10,7 @@ import { prefixRange } from '../../core/model/key-range.ts'
 import { isSum } from '../../core/model/watch-event.ts'
 import type { Change, ChangeResult } from '../../core/model/write-request.ts'
 import type { Content, PartsQuery } from '../../core/values/reading.ts'
+import { type AsyncMethod, type CallTarget, traceMethods } from '../calls/call-tracing.ts'
 import { KeyPrefix } from '../calls/key-prefix.ts'
 import { type CallRules, type CallTable, checkOptions } from '../calls/option-rules.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -35,6 +36,7 @@ import type {
 
 /** The operations that merged values need from their store. Keys include the prefix. */
 export interface ValuesPort {
+  target(): CallTarget
   parts(rules: CallRules, key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
   /** Only on embedded stores. */
   partsNow(rules: CallRules, key: string, query: PartsQuery, options: object | undefined): Parts
@@ -43,8 +45,8 @@ export interface ValuesPort {
     changes: readonly Change[],
     options: WriteOptions | undefined,
   ): Promise<readonly ChangeResult[]>
-  watch<V>(rules: CallRules, followed: Followed<V>, options: ElementWatchOptions): Watch<V>
-  mirror<V>(rules: CallRules, followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
+  watch<V>(rules: CallRules, key: string, followed: Followed<V>, options: ElementWatchOptions): Watch<V>
+  mirror<V>(rules: CallRules, key: string, followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
 }
 
 /** The number of elements per request. A value up to this size is read atomically. */
@@ -62,6 +64,15 @@ export abstract class MergedValue {
   constructor(port: ValuesPort, key: string) {
     this.port = port
     this.key = key
+  }
+
+  /** Publishes the calls of these methods. The name of a field or member is content, so a trace shows only the key. */
+  protected static trace<T extends MergedValue>(prototype: T, type: string, methods: readonly AsyncMethod<T>[]): void {
+    traceMethods<T>(prototype, methods, ({ key, port }: MergedValue, method) => ({
+      operation: `${type}.${method}`,
+      key,
+      target: port.target(),
+    }))
   }
 
   /** Throws `ERR_INVALID_ARGUMENT` if `name` is not a string, and `ERR_INVALID_KEY` if it is malformed or too long. */
@@ -103,6 +114,10 @@ export abstract class MergedValue {
 export class CounterValue extends MergedValue implements EmbeddedCounter {
   protected readonly type = 'plain'
 
+  static {
+    MergedValue.trace(CounterValue.prototype, 'counter', ['add', 'get', 'set'])
+  }
+
   async add(by = 1, options?: AddOptions): Promise<number> {
     if (!Number.isSafeInteger(by)) throw invalidArgument('a counter adds whole numbers')
     return await this.addTo(COUNTER_CALLS.add, '', by, options)
@@ -134,11 +149,11 @@ abstract class Collection<V> extends MergedValue {
   protected abstract readonly calls: CollectionCalls
 
   watch(options: ElementWatchOptions = {}): Watch<V> {
-    return this.port.watch(this.calls.watch, this.#followed(options), options)
+    return this.port.watch(this.calls.watch, this.key, this.#followed(options), options)
   }
 
   mirror(options: ElementMirrorOptions = {}): Mirror<V> {
-    return this.port.mirror(this.calls.mirror, this.#followed(options), options)
+    return this.port.mirror(this.calls.mirror, this.key, this.#followed(options), options)
   }
 
   /** The elements are stored as hidden keys, whose common prefix is the key of the element with an empty name. */
@@ -234,6 +249,10 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
     this.#codec = codec
   }
 
+  static {
+    MergedValue.trace(MapValue.prototype, 'map', ['get', 'has', 'set', 'add', 'delete', 'entries', 'size'])
+  }
+
   async get(name: string, options?: ReadOptions): Promise<V | undefined> {
     const content = await this.content(MAP_CALLS.get, name, options)
     return content === undefined ? undefined : this.decode(name, content)
@@ -288,6 +307,10 @@ export class SetValue extends Collection<true> implements EmbeddedSet {
   protected readonly type = 'set'
   protected readonly calls: CollectionCalls = SET_CALLS
 
+  static {
+    MergedValue.trace(SetValue.prototype, 'set', ['add', 'delete', 'has', 'values', 'size'])
+  }
+
   async add(...members: readonly string[]): Promise<void> {
     await this.write(SET_CALLS.add, members, NO_BYTES)
   }
@@ -316,6 +339,10 @@ export class SetValue extends Collection<true> implements EmbeddedSet {
 export class RankingValue extends Collection<number> implements EmbeddedRanking {
   protected readonly type = 'ranking'
   protected readonly calls: CollectionCalls = RANKING_CALLS
+
+  static {
+    MergedValue.trace(RankingValue.prototype, 'ranking', ['set', 'add', 'delete', 'score', 'top', 'size'])
+  }
 
   async set(member: string, score: number, options?: WriteOptions): Promise<void> {
     if (!Number.isFinite(score)) throw invalidArgument('a score is a number')

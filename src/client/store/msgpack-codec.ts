@@ -11,7 +11,7 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { utf8Length } from '../../core/model/key.ts'
-import { isBytes, type JsonCodec, kindOf, strictCodec } from '../codecs/codec.ts'
+import { builtInCodec, isBytes, type JsonCodec, kindOf } from '../codecs/codec.ts'
 import { fromStandardIntegers, looksLikeNumber, MAP_TYPE, toStandardIntegers } from './msgpack-integers.ts'
 import { addExtension, Packr } from './msgpackr.ts'
 
@@ -90,7 +90,7 @@ const packr = new Packr({ useRecords: false, moreTypes: true, variableMapSize: t
  * Instances of classes become plain objects, or the result of their `toJSON`. Map uses the extension type 77 of
  * msgpackr, so a program that registers its own extension with this type cannot read Maps.
  */
-export const msgpack: JsonCodec = strictCodec<unknown>({
+export const msgpack: JsonCodec = builtInCodec<unknown>({
   name: 'msgpack',
   encode(value) {
     if (value === undefined) throw refusal('undefined')
