@@ -27,6 +27,7 @@ const CIPHERS = HAS_KEYED_LINKS ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${
 const HANDSHAKE = 0x16
 /** The timeout for the handshake, and also for the first byte unless `mayBeSilent` is set. */
 const HANDSHAKE_TIMEOUT_MS = 15_000
+const HANDSHAKE_TIMEOUT = 'ERR_TLS_HANDSHAKE_TIMEOUT'
 const CLOCK: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
 
 export class TlsPort {
@@ -125,13 +126,18 @@ export class TlsPort {
     )
     server.on('tlsClientError', ({ code }: Error & { code?: string }, socket) => {
       const { remoteAddress: remote = '' } = socket
-      const isLate = code === 'ERR_TLS_HANDSHAKE_TIMEOUT'
-      const why = isLate ? 'its handshake took too long' : 'it lacks a secret of this node, or the certificate'
-      this.#warnings.warn(remote, { code, remote }, `Refused a TLS connection: ${why}`)
+      this.#warnings.warn(remote, { code, remote }, handshakeFailureOf(code))
       // Node.js only reports the timeout, and leaves the connection open.
-      if (isLate) socket.destroy()
+      if (code === HANDSHAKE_TIMEOUT) socket.destroy()
     })
     this.#current = { server, secrets, certificate }
     return server
   }
+}
+
+function handshakeFailureOf(code: string | undefined): string {
+  if (code === HANDSHAKE_TIMEOUT) return 'Refused a TLS connection: its handshake took too long'
+  const isLost = code === 'ECONNRESET' || code === 'EPIPE'
+  if (isLost) return 'A TLS connection was closed or reset by the other side during its handshake'
+  return 'Refused a TLS connection: it lacks a secret of this node, or the certificate'
 }

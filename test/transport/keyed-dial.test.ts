@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { type Access, OPEN_ACCESS, readSecrets } from '../../src/access/secret.ts'
 import { FOREIGN_TLS, PLAIN_ANSWER } from '../../src/core/membership/dial-reasons.ts'
@@ -114,6 +114,17 @@ describe('a link with a secret', () => {
   })
 })
 
+/** Dials with the right secret, through a gateway that resets the connection when the node answers. */
+async function resetDuringHandshake(port: number): Promise<void> {
+  const gateway = await tcpServer((near) => {
+    const far = connectTcp(port, '127.0.0.1')
+    near.pipe(far)
+    far.once('data', () => far.resetAndDestroy())
+    far.once('close', () => near.destroy())
+  })
+  await dial(gateway.port, closed)
+}
+
 describe('a port with TLS', () => {
   it('accepts plaintext, pre-shared keys and certificates, and reports the authenticated secret', async () => {
     const { listener, links } = await listenWith(closed, CERTIFICATE)
@@ -180,6 +191,20 @@ describe('a port with TLS', () => {
     await once(ended, 'close')
     expect(silent.readyState).toBe('open')
     silent.destroy()
+  })
+
+  it.each([
+    ['another secret', (port: number) => dial(port, accessOf(T)), 'lacks a secret'],
+    ['a lost connection', resetDuringHandshake, 'or reset'],
+  ])('logs %s as the cause of a failed handshake', async (_, fail, cause) => {
+    const warn = vi.fn()
+    const { port } = await witnessed({
+      tls: { ...closed, certificate: undefined },
+      logger: { debug() {}, info() {}, warn, error() {} },
+    })
+    await fail(port)
+    await until(() => warn.mock.calls.length > 0)
+    expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining(cause))
   })
 
   it('refuses a certificate without its key', () => {
