@@ -17,6 +17,7 @@ function cluster(...pairs: readonly string[]) {
       peers: () => peersOf(name),
       members: () => names.filter((other) => other !== name),
       forwardsTo: () => true,
+      ignoresRestHash: () => false,
       hasRoomFor: () => true,
       send(signal, to) {
         for (const peer of to) {

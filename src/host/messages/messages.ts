@@ -17,7 +17,7 @@ type Message = ChannelMessage & Pick<Published, 'isShard'>
 /** Returns the number of subscribers that it has notified. */
 type MessageListener = (message: Message, serial: Serial) => number
 
-type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'listen'>
+type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'forwardUnabridged' | 'listen'>
 
 interface MessagesHost extends WritesBefore {
   readonly valueBytesMax: number
@@ -44,7 +44,7 @@ export class Messages {
     this.#api = api
     this.#signals = signals
     this.#timers = timers
-    const held = new HeldMessages(api, clock, timers, heldBytesMax, (message, serial) => this.#deliver(message, serial))
+    const held = new HeldMessages(api, clock, timers, heldBytesMax, (message, serial) => this.#release(message, serial))
     signals.listen((from, content, serial) => {
       if (content.kind === 'message') held.add(from, content, serial)
     })
@@ -90,6 +90,13 @@ export class Messages {
     const earlier = this.#api.recentWrites()
     for (const { message, serial } of this.#outgoing.splice(0))
       this.#signals.send({ kind: 'message', ...message, ...earlier }, undefined, serial)
+  }
+
+  /** This node now has the writes before the message, so its own list can replace an abridged one. */
+  #release({ restHash, ...message }: Published, serial: Serial): void {
+    const api = this.#api
+    if (restHash !== undefined) this.#signals.forwardUnabridged(serial, () => ({ ...message, ...api.recentWrites() }))
+    this.#deliver(message, serial)
   }
 
   #deliver(message: Message, serial: Serial): number {
