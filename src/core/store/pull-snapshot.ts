@@ -16,6 +16,8 @@ import { RowSet } from './table/row-set.ts'
 export interface PullSnapshotOptions {
   /** Must not change while the snapshot is read. */
   readonly seen: Pick<VersionVector, 'get'>
+  /** Includes each origin with an entry that `seen` does not cover, once. By default all origins are searched. */
+  readonly origins?: Iterable<OriginId>
   /** Whether there is memory for a copy of this entry. If not, the reader gets the entry that has replaced it. */
   mayCopy(entry: Entry): boolean
 }
@@ -64,13 +66,13 @@ export class PullSnapshot implements Snapshot {
   readonly #copies: EntryRecords
   readonly #copyRows: number[] = []
 
-  constructor(records: EntryRecords, index: OriginIndex, { seen, mayCopy }: PullSnapshotOptions) {
+  constructor(records: EntryRecords, index: OriginIndex, { seen, origins, mayCopy }: PullSnapshotOptions) {
     this.#records = records
     this.#copies = new EntryRecords(records.allocateChunk)
     this.#index = index
     this.#seen = seen
     this.#mayCopy = mayCopy
-    for (const origin of index.origins) {
+    for (const origin of origins ?? index.origins) {
       const cursor = { origin, readUpTo: seen.get(origin), lastTime: index.lastTimeOf(origin) }
       if (cursor.readUpTo >= cursor.lastTime) continue
       this.#unfinished.add(cursor.readUpTo, this.#cursorOf.size)

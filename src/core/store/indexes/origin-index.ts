@@ -26,6 +26,8 @@ export class OriginIndex {
   bytes = 0
   readonly #records: EntryRecords
   readonly #entriesByOrigin = new Map<OriginId, SortedRows>()
+  /** The origins with an entry that `originsAheadOf` has not yet found covered. */
+  readonly #maybeAhead = new Set<OriginId>()
   readonly #timeOf = (row: number): number => this.#records.timeAt(row)
 
   constructor(records: EntryRecords) {
@@ -40,6 +42,7 @@ export class OriginIndex {
       this.#entriesByOrigin.set(origin, originEntries)
     }
     originEntries.put(row, time)
+    this.#maybeAhead.add(origin)
     this.bytes += ENTRY_DISK_BYTES + size
   }
 
@@ -48,7 +51,16 @@ export class OriginIndex {
     const originEntries = this.#entriesByOrigin.get(origin)
     this.bytes -= ENTRY_DISK_BYTES + size
     originEntries?.remove(row, time)
-    if (originEntries?.size === 0) this.#entriesByOrigin.delete(origin)
+    if (originEntries?.size !== 0) return
+    this.#entriesByOrigin.delete(origin)
+    this.#maybeAhead.delete(origin)
+  }
+
+  /** The origins with an entry after this node's `latestWrites`. Those only rise, so an ended run is checked once. */
+  originsAheadOf(latestWrites: Pick<VersionVector, 'get'>): Iterable<OriginId> {
+    for (const origin of this.#maybeAhead)
+      if (this.lastTimeOf(origin) <= latestWrites.get(origin)) this.#maybeAhead.delete(origin)
+    return this.#maybeAhead
   }
 
   /** The number of entries that `seen` does not cover. */
