@@ -37,6 +37,10 @@ const ASK_EVERY_MS = 50
 const INSTALL_EVERY_MS = 500
 /** Both intervals grow by a round trip, up to this. A measurement may include a pause, and must not stall a shutdown. */
 const ANSWER_WAIT_MS_MAX = 500
+/** A snapshot lists every run that has written. Busy nodes need about this long to exchange a thousand of them. */
+const THOUSAND_RUNS_MS = 25
+/** A step with snapshots allows for this many in a row, since one node sends or receives them all. */
+const SNAPSHOTS_PER_STEP = 5
 
 export interface Goal {
   readonly nodes: readonly string[]
@@ -185,7 +189,8 @@ export class Reconfiguration implements VoterCall {
   }
 
   #invite(goal: Goal, now: Now): void {
-    const latestWrites = this.#ports.node.state.coverage.latestWrites.toEntries()
+    // The newest writes show whether a node is up to date. Only the rule `install` needs all of them.
+    const latestWrites = this.#ports.node.state.coverage.newestWrites.toEntries()
     const ask = (node: string): void => this.#ports.send(node, { kind: 'invite', latestWrites })
     this.#step = { kind: 'inviting', goal, round: this.#newRound(goal.nodes, ask, ASK_EVERY_MS, now) }
   }
@@ -202,9 +207,11 @@ export class Reconfiguration implements VoterCall {
   #collect(goal: Goal, now: Now): void {
     const ballot = { epoch: this.#configuration.next, ballot: this.#lock.savedNumber }
     const ask = (node: string): void => this.#ports.send(node, { kind: 'snapshotQuery', ...ballot })
-    const round = this.#newRound<SnapshotAnswer>(this.#ports.voters.names, ask, ASK_EVERY_MS, now)
-    const lastAskMs = now.monoMs + DRAIN_MS + ASK_EVERY_MS + this.#answerWaitMs(this.#ports.voters.names)
-    const graceUntilMs = lastAskMs + 2 * this.#ports.roundTripMs()
+    const { names } = this.#ports.voters
+    const transferMs = this.#snapshotTransferMs()
+    const round = this.#newRound<SnapshotAnswer>(names, ask, ASK_EVERY_MS, now, transferMs)
+    const lastAskMs = now.monoMs + DRAIN_MS + ASK_EVERY_MS + this.#answerWaitMs(names) + transferMs
+    const graceUntilMs = lastAskMs + 2 * this.#ports.roundTripMs() + transferMs
     this.#step = { kind: 'collecting', goal, ballot, round, graceUntilMs }
   }
 
@@ -227,7 +234,8 @@ export class Reconfiguration implements VoterCall {
     const { seats } = this.#ports.voters
     const ask = (node: string): void =>
       this.#ports.send(node, { kind: 'install', ...ballot, seat: goal.nodes.indexOf(node), seats, snapshot })
-    this.#step = { kind: 'installing', goal, ballot, round: this.#newRound(goal.nodes, ask, INSTALL_EVERY_MS, now) }
+    const round = this.#newRound<number>(goal.nodes, ask, INSTALL_EVERY_MS, now, this.#snapshotTransferMs())
+    this.#step = { kind: 'installing', goal, ballot, round }
   }
 
   #checkInstallations({ goal, round }: Installing, now: Now): void {
@@ -268,9 +276,14 @@ export class Reconfiguration implements VoterCall {
     ask: (node: string) => void,
     askEveryMs: number,
     now: Now,
+    transferMs = 0,
   ): Round<Answer> {
-    const untilMs = now.monoMs + STEP_MS + 2 * this.#ports.roundTripMs()
-    return new Round(nodes, ask, { askEveryMs: askEveryMs + this.#answerWaitMs(nodes), untilMs })
+    const untilMs = now.monoMs + STEP_MS + 2 * this.#ports.roundTripMs() + SNAPSHOTS_PER_STEP * transferMs
+    return new Round(nodes, ask, { askEveryMs: askEveryMs + this.#answerWaitMs(nodes) + transferMs, untilMs })
+  }
+
+  #snapshotTransferMs(): number {
+    return THOUSAND_RUNS_MS * Math.floor(this.#ports.node.state.coverage.latestWrites.size / 1_000)
   }
 
   /** A request that is repeated before its answer can have arrived only lengthens the queue of a slow line. */
