@@ -1,5 +1,6 @@
 /** The scenarios in which many runs end, with nodes that abridge their lists of runs as in an old cluster. */
 
+import type { Plan, Step } from '../plan/plan.ts'
 import { asOld } from '../plan/swarm.ts'
 import { cutOffSite, laggingDeploy } from './absences.ts'
 import { away } from './away.ts'
@@ -7,10 +8,17 @@ import { brisk } from './brisk.ts'
 import { comingAndGoing } from './coming-and-going.ts'
 import type { StoryFamily } from './scenario.ts'
 
+/** Every answer counts as long, and duplicated frames ask for it again. */
+function withRepeatedRequests(seed: number): Plan {
+  const plan = cutOffSite.draw(seed)
+  const duplicates: Step = { kind: 'duplicate', atMs: 0, forMs: plan.lengthMs, from: [], to: [], share: 0.2 }
+  return { ...plan, repeatedListMax: 0, steps: [duplicates, ...plan.steps] }
+}
+
 const STORIES: readonly StoryFamily['draw'][] = [
   away.draw,
   comingAndGoing.draw,
-  cutOffSite.draw,
+  withRepeatedRequests,
   laggingDeploy.draw,
   (seed) => ({ ...brisk.draw(seed), features: ['messages'] }),
 ]

@@ -1,12 +1,12 @@
 /**
  * I51: an abridged list of runs has the same effect as the whole list. The checker copies the whole lists of both nodes
- * and compares them run by run, without any hash.
+ * and compares them run by run, without any hash. It also checks the rule `oneCopy` for the answers to pulls.
  */
 
 import { isAbove } from '../../../src/core/membership/forgotten-runs.ts'
 import { nameOf, type OriginId } from '../../../src/core/model/origin.ts'
 import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
-import type { Body, ForgottenQuery, Message } from '../../../src/core/protocol/message.ts'
+import type { Body, ForgottenQuery, Message, Piece } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -25,9 +25,10 @@ interface Exchange {
 
 export class AbridgedLists extends SceneChecker implements Checker {
   readonly id = 'I51'
-  readonly rule = 'a list of recent runs with a hash of the rest has the same effect as the whole list'
+  readonly rule =
+    'a list of recent runs with a hash of the rest has the same effect as the whole list, and a pull sends a long list once over a link'
   readonly handles: Handles = {
-    inputs: ['pull', 'cellsRequest', 'forgottenQuery'],
+    inputs: ['pull', 'cellsRequest', 'forgottenQuery', 'linkDown'],
     effects: [
       'pull',
       'cellsRequest',
@@ -46,11 +47,30 @@ export class AbridgedLists extends SceneChecker implements Checker {
   readonly #abridgedQueries = new Set<number>()
   /** The text of an abridged list of forgotten runs → the whole list. */
   readonly #forgotten = new Map<string, readonly OriginId[]>()
+  /** A run and its peer → the latest pull that it has answered with a long list on their current link. */
+  readonly #longAnswers = new Map<string, number>()
 
   stepped({ host }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     if (host === undefined) return
     if (input.kind === 'message') this.#received(host.replica, input.message, effects)
-    for (const effect of effects) if (effect.kind === 'send') this.#sent(host.replica, effect.message.body)
+    if (input.kind === 'linkDown') this.#longAnswers.delete(`${host.replica.origin} ${input.peer}`)
+    for (const effect of effects) {
+      if (effect.kind !== 'send') continue
+      const { body } = effect.message
+      this.#sent(host.replica, body)
+      if (body.kind === 'piece') for (const peer of effect.to) this.#checkCopies(host.replica, peer, body)
+    }
+  }
+
+  #checkCopies({ origin, options, linked }: Replica, peer: string, { exchange, finalState }: Piece): void {
+    const runCount = finalState?.versionVector.length ?? 0
+    if (runCount <= options.repeatedListMax || !linked.has(peer)) return
+    const link = `${origin} ${peer}`
+    if (this.#longAnswers.get(link) === exchange)
+      throw this.broken(
+        `${origin} sends ${peer} its list of ${runCount} runs again, although their link has not broken`,
+      )
+    this.#longAnswers.set(link, exchange)
   }
 
   #received(replica: Replica, { body }: Message, effects: readonly Effect[]): void {

@@ -31,6 +31,16 @@ export const ABRIDGING_BUGS: readonly Mutant[] = [
     replace: 'this.queue.dequeue(from);',
   },
   {
+    id: 'long-list-repeated',
+    checker: 'I51',
+    rule: 'oneCopy',
+    text: 'A responder answers each repetition of a pull with another copy of a long vector.',
+    scenario: 'old-clusters',
+    file: 'src/core/sync/piece-sender.ts',
+    find: 'if (isLongVectorUnderWay)',
+    replace: 'if (false)',
+  },
+  {
     id: 'forgotten-suffix-omitted',
     checker: 'I51',
     text: 'A node answers an abridged list of forgotten runs without those that it has forgotten since.',

@@ -88,6 +88,8 @@ export interface ReplicaOptions {
   readonly smallValueEntriesMax: number
   /** A list of more runs than this is abridged to the recent ones and a hash of the rest. */
   readonly wholeListMax: number
+  /** The rule `oneCopy`: a pull's answer with more runs than this is not repeated on the same link. */
+  readonly repeatedListMax: number
   /** A voter remembers the latest timestamp range of at least this many keys, and of at most twice as many. */
   readonly grantedRangesKept: number
   /** The minimum interval between two pushes of this node's writes. With 0, only the rule `gather` delays a push. */

@@ -18,7 +18,7 @@ const [ASKER = '', , GIVER = '', NEXT_GIVER = ''] = ORIGINS
 const NO_CLAIM: PullClaim = { versionVector: [], restHash: undefined, scope: 'missing' }
 const WINDOW = { pieceBytesMax: 60, pieceWindow: 3, pieceWindowMax: 3 }
 const TIMES = { ...WINDOW, exchangeTimeoutMs: 3_000, exchangeRetriesMax: 3, snapshotTimeoutMs: 30_000 }
-const LIMITS = { ...WINDOW, snapshotTimeoutMs: 30_000 }
+const LIMITS = { ...WINDOW, snapshotTimeoutMs: 30_000, repeatedListMax: 500 }
 
 type Frozen = ResponderState & { readonly entries: readonly Entry[] }
 
