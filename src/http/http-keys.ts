@@ -60,7 +60,7 @@ export async function answerKey(
     case 'HEAD': {
       checkQuery(query, ['agree'])
       if (!mayRead(client.rights, key)) throw notAllowed('reading this key')
-      const agree = isAgreed(query)
+      const agree = isSwitchedOn(query, 'agree')
       if (agree && !mayWrite(client.rights, key)) throw notAllowed(AGREED_READ)
       return valueAnswer(await store.getEntry(key, { agree }), headers)
     }
@@ -208,7 +208,7 @@ async function writeConditionally(
   key: string,
   write: (options: DeleteOptions, exists: boolean) => Promise<HttpAnswer>,
 ): Promise<HttpAnswer> {
-  const agree = isAgreed(query)
+  const agree = isSwitchedOn(query, 'agree')
   const typed = query.get('ack') ?? undefined
   const ack = (/^\d+$/.test(typed ?? '') ? Number(typed) : typed) as Ack | undefined
   const conditions = [headers['if-match'], headers['if-none-match']].filter((list) => list !== undefined)
@@ -232,10 +232,10 @@ async function writeConditionally(
   throw new HearsayError('ERR_OVERLOADED', `the write lost to concurrent writes of the key ${ATTEMPTS_MAX} times`)
 }
 
-function isAgreed(query: URLSearchParams): boolean {
-  const typed = query.get('agree') ?? 'false'
+export function isSwitchedOn(query: URLSearchParams, name: string): boolean {
+  const typed = query.get(name) ?? 'false'
   if (['', 'true', 'false'].includes(typed)) return typed !== 'false'
-  throw new HearsayError('ERR_USAGE', `agree takes no value, true or false, not ${JSON.stringify(typed)}`)
+  throw new HearsayError('ERR_USAGE', `${name} takes no value, true or false, not ${JSON.stringify(typed)}`)
 }
 
 function versionChanged(): HearsayError {

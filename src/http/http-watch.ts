@@ -17,7 +17,7 @@ import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { type CursorReads, eventIds, readableResumePoint, resumePointOf } from './event-ids.ts'
 import type { Admitted } from './http-access.ts'
 import { errorLine, SAFE_HEADERS } from './http-error.ts'
-import { checkQuery } from './http-keys.ts'
+import { checkQuery, isSwitchedOn } from './http-keys.ts'
 
 /** These headers keep nginx and compressing proxies from buffering the events. */
 const HEADERS = { ...SAFE_HEADERS, 'cache-control': 'no-store, no-transform', 'x-accel-buffering': 'no' }
@@ -44,8 +44,9 @@ export async function answerWatch(
   timers: Pick<Timers, 'after'>,
 ): Promise<HttpAnswer> {
   const idParameter = [...query.keys()].find((name) => LAST_ID.test(name)) ?? 'lastEventId'
-  checkQuery(query, ['prefix', 'from', idParameter, PADDING])
+  checkQuery(query, ['prefix', 'from', 'changesOnly', idParameter, PADDING])
   const prefix = query.get('prefix') ?? ''
+  const changesOnly = isSwitchedOn(query, 'changesOnly')
   const lastId = headers['last-event-id']?.toString() ?? query.get(idParameter)
   const id = lastId ?? query.get('from')
   const from = id === null ? undefined : await resumePointOf(id, reads, timers)
@@ -53,6 +54,7 @@ export async function answerWatch(
   if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('watching all keys with this prefix')
   const watch = store.watch({
     prefix,
+    changesOnly,
     ...(from !== undefined && { from: lastId === null ? from : readableResumePoint(from) }),
   })
   const closed = (): void => void watch.return()

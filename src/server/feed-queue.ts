@@ -32,6 +32,8 @@ export type GroupHeader =
   /** The changes since the cursor of a resumed watch. `cursor` is the position after them. */
   | { readonly kind: 'missed'; readonly isReady: boolean; cursor: WatchCursor | undefined }
   | { readonly kind: 'page'; readonly isReady: boolean; readonly progress: Progress | undefined }
+  /** Replaces all pages for a watcher of changes only. It has no entries, and the changes begin at `cursor`. */
+  | { readonly kind: 'start'; readonly cursor: WatchCursor | undefined }
 
 interface Group {
   readonly header: GroupHeader

@@ -242,6 +242,16 @@ describe('watch', () => {
     )
   })
 
+  it('omits the current entries with --changes-only', async () => {
+    await node.put('p/a', 1)
+    const watch = start(['watch', '--changes-only', 'p/a', '--url', node.url])
+    await watch.stdout.until(/ready\n/)
+    await node.delete('p/a')
+    await watch.stdout.until(/delete/)
+    watch.stop()
+    expect(await watch.ended).toEqual(prints('ready\ndelete\tp/a\n'))
+  })
+
   it('says how to watch a prefix if KEY is missing and looks like one', async () => {
     await node.batch(['flags/dark', 'k', 'k2'].map((key) => ({ type: 'put', key, value: 1 })))
     const hintFor = async (key: string): Promise<string> => {

@@ -27,7 +27,7 @@ function probes(rule: Rule, unseen: object, onError: () => void): Record<string,
   return {
     ...{ signal: AbortSignal.abort(), after: isRefused ? 'k/a' : unseen, maxStaleness: 0, ack: 2, agree: true },
     ...{ ifVersion: unseen, ttl: 3_600_000, prefix: 'k/c', key: 'k/b', gt: 'k/a', gte: 'k/b', lt: 'k/b', lte: 'k/a' },
-    ...{ reverse: true, limit: 1, min: 2, max: 1, boundaries: true, bytesMax: 1, onError },
+    ...{ reverse: true, limit: 1, min: 2, max: 1, boundaries: true, changesOnly: true, bytesMax: 1, onError },
     // The effects of these need a fault, and have tests of their own. An invalid value shows whether they are read.
     ...{ timeout: -1, from: 'no cursor', onReset: 'no function' },
   }

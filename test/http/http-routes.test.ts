@@ -203,6 +203,18 @@ describe('a client that resumes a watch', () => {
     expect(await events(await ask('watch', { headers: { 'last-event-id': '17' } }), 'ready')).toContain('reset')
   })
 
+  it('gets no existing entry with changesOnly, whether or not the node knows its id', async () => {
+    await node.batch(['k', 'l'].map((key) => ({ type: 'put', key, value: Buffer.from('1') })))
+    const { value: first } = await eventsOf(await ask('watch?changesOnly')).next()
+    expect(first.event).toBe('ready')
+    await node.delete('k')
+    const resume = async (id: string) =>
+      events(await ask('watch?changesOnly=true', { headers: { 'last-event-id': id } }), 'ready')
+    expect(await resume(first.id)).toEqual(['delete', 'ready'])
+    expect(await resume('17')).toEqual(['reset', 'ready'])
+    expect((await ask('watch?changesOnly=maybe')).status).toBe(400)
+  })
+
   it('can retry if the node is still starting', async () => {
     const [port = 0, dead = 0] = await freePorts(2)
     const options = { listen: `127.0.0.1:${port}`, seeds: [`127.0.0.1:${dead}`], joinTimeoutMs: 600_000 }

@@ -132,6 +132,7 @@ describe('a token', () => {
     ['a scan of a prefix', { ...SCAN, range }],
     ['a scan of a part', { ...SCAN, range: { gt: 'rooms/1/a', lte: 'rooms/1/b' } }],
     ['a count', { kind: 'count', id: 1, range }],
+    ['a watch of changes', { kind: 'watchChanges', id: 1, range, from: undefined }],
     ['a watch', { kind: 'watch', id: 1, range }],
     ['conflicts below its prefix', { kind: 'conflicts', id: 1, prefix: 'config/x', limit: 1 }],
     ['a message to a channel that it may write', { kind: 'publish', id: 1, channel: 'rooms/1/a', payload: value }],
@@ -161,6 +162,7 @@ describe('a token', () => {
     ['a scan of everything', { ...SCAN, range: {} }],
     ['a page behind one of another range', { ...SCAN, range: { gt: 'a' }, snapshot: 9 }],
     ['a wider count', { kind: 'count', id: 1, range: prefixRange('rooms/') }],
+    ['a wider watch of changes', { kind: 'watchChanges', id: 1, range: prefixRange('rooms/'), from: undefined }],
     ['a wider watch', { kind: 'watch', id: 1, range: prefixRange('rooms/') }],
     [
       'a wider watch with the cursor of another session',

@@ -53,7 +53,7 @@ const ONE_KEY = {
 const SHARED = {
   ...uses('signal', 'timeout'),
   ...ruleFor(['after', 'maxStaleness', 'ack', 'ifVersion', 'ttl', ...RANGE, 'reverse', 'limit'], 'harmless'),
-  ...ruleFor(['from', 'boundaries', 'bytesMax', 'onError', 'onReset'], 'harmless'),
+  ...ruleFor(['from', 'boundaries', 'changesOnly', 'bytesMax', 'onError', 'onReset'], 'harmless'),
   agree: NO_AGREE,
 } satisfies Record<SharedOption, Rule>
 
@@ -81,8 +81,12 @@ const STREAM = {
   maxStaleness: warns('check the staleness with a get'),
   limit: warns('it delivers everything, so select less or stop reading'),
 }
-const WATCH = { ...STREAM, ...uses('from', 'boundaries') }
-const MIRROR = { ...STREAM, ...uses('bytesMax', 'onReset') }
+const WATCH = { ...STREAM, ...uses('from', 'boundaries', 'changesOnly') }
+const MIRROR = {
+  ...STREAM,
+  ...uses('bytesMax', 'onReset'),
+  changesOnly: refuses('a mirror needs all entries; to get only changes, call watch', isOff),
+}
 
 /** As a callback of `map` or `forEach`, a call gets an index or the key in place of its options. */
 const AS_CALLBACK = { nonObject: 'harmless' } as const
