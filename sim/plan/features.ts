@@ -13,6 +13,7 @@ export const FEATURES = [
   'devices',
   'mirrors',
   'messages',
+  'invalidators',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

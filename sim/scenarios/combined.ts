@@ -51,7 +51,7 @@ const MORE_MEMORY_AFTER_MS = 10_000
 
 export const combined: StoryFamily = {
   name: 'combined',
-  text: 'Each seed switches features on at random: a memory limit, eviction, expiry, merged values, agreed calls, leases, moving voters, devices, mirrors and messages. They share the nodes and the faults.',
+  text: 'Each seed switches features on at random: a memory limit, eviction, expiry, merged values, agreed calls, leases, moving voters, devices, mirrors, messages and cache invalidators. They share the nodes and the faults.',
   draw(seed) {
     const world = new World(seed)
     const features = drawFeatures(world.rng('features'))

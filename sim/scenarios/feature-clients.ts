@@ -1,7 +1,8 @@
-/** Devices, mirrors and messages need asynchronous clients, so they run as a program alongside the plan. */
+/** Devices, mirrors, messages and invalidators need asynchronous clients, so they run as a program alongside the plan. */
 
 import type { Feature } from '../plan/features.ts'
 import type { Plan } from '../plan/plan.ts'
+import { keepCaches } from '../program/invalidators.ts'
 import { exchangeMessages } from '../program/messengers.ts'
 import { keepMirrors } from '../program/mirror-readers.ts'
 import type { Program } from '../program/program.ts'
@@ -15,6 +16,7 @@ const CLIENTS: Readonly<Partial<Record<Feature, FeatureClients>>> = {
   devices: (program, forMs) => runDevices(program, 'faulty', forMs),
   mirrors: keepMirrors,
   messages: exchangeMessages,
+  invalidators: keepCaches,
 }
 
 /** Returns `undefined` if the features of the plan need no program. */

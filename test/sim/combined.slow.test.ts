@@ -39,9 +39,9 @@ describe('the seeds of the sweep', () => {
     expect(PLANS.map(isUsed)).toEqual(PLANS.map((plan) => isOn(plan, feature)))
   })
 
-  it('run a program exactly when devices, mirrors or messages are enabled', () => {
+  it('run a program exactly when devices, mirrors, messages or invalidators are enabled', () => {
     const needsProgram = (plan: Plan): boolean =>
-      isOn(plan, 'devices') || isOn(plan, 'mirrors') || isOn(plan, 'messages')
+      isOn(plan, 'devices') || isOn(plan, 'mirrors') || isOn(plan, 'messages') || isOn(plan, 'invalidators')
     expect(PLANS.map((plan) => programOf(undefined, plan) !== undefined)).toEqual(PLANS.map(needsProgram))
   })
 
