@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { connectOver } from '../../../src/client/client.ts'
 import { json } from '../../../src/client/codecs/codec.ts'
-import type { BoundaryEvent, WatchEvent } from '../../../src/client/store/store.ts'
+import type { BoundaryEvent, Store, WatchEvent } from '../../../src/client/store/store.ts'
 import type { Host } from '../../../src/host/host.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { DiskStage, put } from '../../host/disk-stage.ts'
@@ -34,7 +34,7 @@ async function setUp(kind = 'client', behindMsOfB = 0) {
   await time.advance(1_000)
   put(a, 'k/old', '1')
   startServer(net, time, ADDRESS, { host: a })
-  const kv =
+  const kv: Store =
     kind === 'client'
       ? connectOver({ transport: net, timers: time, clock: time, rng: seededRng(1) })([ADDRESS], { discover: false })
       : embeddedStore(a, json, async () => {}, { timers: time })
