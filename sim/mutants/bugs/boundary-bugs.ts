@@ -10,7 +10,7 @@ const BUGS: readonly Omit<Mutant, 'checker'>[] = [
     id: 'boundary-inside-pull',
     text: 'A feed reports a boundary after each slice of a large pull.',
     file: FEED,
-    find: 'this.#awaitEndOfBatch();',
+    find: 'if (reads.isInsideBatch)\n            this.#awaitEndOfBatch();',
     replace: ';',
   },
   {
