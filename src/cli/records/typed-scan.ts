@@ -11,6 +11,7 @@ import { HearsayError } from '../../core/errors.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
 import { rangeBehind } from '../../core/model/key-range.ts'
 import type { MergedType, PageEntry } from '../../core/model/page-entry.ts'
+import { detachedValue } from '../../core/store/table/detached-values.ts'
 import { decodeElementList } from '../../wire/client/element-list.ts'
 import { REQUESTS } from '../../wire/client/requests.ts'
 import { mergedKeys, withTypes } from './key-pages.ts'
@@ -61,7 +62,7 @@ export async function* typedScan(client: Client<Uint8Array>, options: Range): As
 }
 
 function toScanned({ key, value = new Uint8Array(0), expiresAt, mergedType: type }: PageEntry): ScannedEntry {
-  const entry = { key, value, expiresAt, type }
+  const entry = { key, value: detachedValue(value), expiresAt, type }
   if (type === undefined || type === 'counter' || value.length === 0) return entry
   const elements = Array.from(decodeElementList(value), ([name, content]) => [toElement(type, name), content] as const)
   return { ...entry, elements: new Map(elements) }

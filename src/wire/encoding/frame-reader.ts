@@ -26,6 +26,8 @@ const slabs = { lasting: new ValueSlab(), transient: new ValueSlab(TRANSIENT_SLA
 export class FrameReader {
   readonly #bytes: Uint8Array
   #values: 'lasting' | 'transient'
+  /** Set while all values are borrowed. Cached, because reading `buffer` takes longer than creating a view. */
+  #borrowedFrom: ArrayBufferLike | undefined
   #at = 0
 
   /** Values are `transient` in a node, whose store and queues copy them. Long transient values are borrowed. */
@@ -157,6 +159,8 @@ export class FrameReader {
   value(max: number, what: string): Uint8Array {
     const start = this.#passBytes(max, what)
     const length = this.#at - start
+    if (this.#borrowedFrom !== undefined)
+      return new Uint8Array(this.#borrowedFrom, this.#bytes.byteOffset + start, length)
     const isBorrowed = this.#values === 'transient' && length >= BORROWED_BYTES_MIN
     return isBorrowed ? this.#bytes.subarray(start, this.#at) : slabs[this.#values].copy(this.#bytes, start, length)
   }
@@ -167,6 +171,14 @@ export class FrameReader {
     this.#values = 'transient'
     const result = read(this)
     this.#values = values
+    return result
+  }
+
+  /** Calls `read`, whose values are borrowed however short they are. */
+  borrowing<T>(read: () => T): T {
+    this.#borrowedFrom = this.#bytes.buffer
+    const result = read()
+    this.#borrowedFrom = undefined
     return result
   }
 
