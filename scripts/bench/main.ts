@@ -7,7 +7,6 @@ import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { refuse, say, stackOf } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
-import { agreed } from './agreed.ts'
 import { applications } from './applications/applications.ts'
 import { sizes } from './applications/sizes.ts'
 import { client } from './client.ts'
@@ -16,8 +15,11 @@ import { gossip } from './gossip/gossip.ts'
 import { heap } from './heap.ts'
 import { conflicts, history } from './history/history.ts'
 import { LOG_PARTS, log } from './log/log.ts'
-import { FLAGS, numbersIn } from './options.ts'
+import { type BenchOptions, FLAGS, numbersIn } from './options.ts'
 import { page } from './page.ts'
+import { peers } from './peers/peers.ts'
+import { GROUPS } from './peers/rows.ts'
+import { STORE_NAMES } from './peers/stores/list.ts'
 import { pull } from './pull.ts'
 import { resp } from './resp.ts'
 import { type Bench, report, table } from './rounds.ts'
@@ -40,7 +42,7 @@ const BENCHES: readonly Bench[] = [
   heap,
   client,
   resp,
-  agreed,
+  peers,
   gossip,
   sites,
   history,
@@ -49,18 +51,31 @@ const BENCHES: readonly Bench[] = [
   text,
 ]
 
-const argv = yargs(hideBin(process.argv))
-  .scriptName('npm run bench --')
-  .usage(`$0 [names…]\n\n${BENCHES.map(({ name, about }) => `${name.padEnd(12)} ${about}`).join('\n')}`)
-  .options(FLAGS)
-  .strictOptions()
-  .fail((message) => refuse(message))
-  .parseSync()
+function parseFlags(defaults: Bench['defaults'] = {}): BenchOptions {
+  const parser = yargs(hideBin(process.argv))
+    .scriptName('npm run bench --')
+    .usage(`$0 [names…]\n\n${BENCHES.map(({ name, about }) => `${name.padEnd(12)} ${about}`).join('\n')}`)
+    .options(FLAGS)
+    .strictOptions()
+    .fail((message) => refuse(message))
+  parser.default(defaults)
+  return parser.parseSync()
+}
 
+const argv = parseFlags()
 for (const flag of ['writers', 'in-flight', 'nodes', 'typists', 'shops'] as const)
   if (numbersIn(argv[flag]).some((number) => !Number.isSafeInteger(number) || number < 1))
     refuse(`--${flag} takes positive integers, such as 1,64`)
-if (argv.parts.split(',').some((part) => !LOG_PARTS.includes(part))) refuse(`--parts takes some of ${LOG_PARTS}`)
+for (const flag of ['rounds', 'watchers'] as const)
+  if (!Number.isSafeInteger(argv[flag]) || argv[flag] < 1) refuse(`--${flag} takes a positive integer`)
+const CHOICES: Record<'parts' | 'stores' | 'rows', readonly string[]> = {
+  parts: LOG_PARTS,
+  stores: STORE_NAMES,
+  rows: GROUPS,
+}
+for (const flag of ['parts', 'stores', 'rows'] as const)
+  if (argv[flag]?.split(',').some((name) => !CHOICES[flag].includes(name)))
+    refuse(`--${flag} takes some of ${CHOICES[flag]}`)
 for (const name of argv._) if (!BENCHES.some((bench) => bench.name === name)) refuse(`unknown benchmark: ${name}`)
 
 for (const bench of BENCHES.filter(({ name }) => argv._.length === 0 || argv._.includes(name))) {
@@ -69,7 +84,7 @@ for (const bench of BENCHES.filter(({ name }) => argv._.length === 0 || argv._.i
   try {
     await using scope = new Scope()
     const said: string[] = []
-    const rows = await bench.run(argv, scope, (line) => {
+    const rows = await bench.run(parseFlags(bench.defaults), scope, (line) => {
       said.push(line)
       if (!argv.json) say(line)
     })

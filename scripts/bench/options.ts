@@ -1,6 +1,7 @@
 /** The flags of `npm run bench`. Sizes are per round. */
 
-import { tmpdir } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { OptionsOf } from '../support/part.ts'
 
 export const FLAGS = {
@@ -10,11 +11,11 @@ export const FLAGS = {
     default: tmpdir() as string,
     describe: 'parent of the temporary folders; selects the disk to measure',
   },
-  rounds: { type: 'number', default: 5, describe: 'rounds in which hearsay and the baseline take turns' },
+  rounds: { type: 'number', default: 5, describe: 'rounds in which hearsay and the baseline take turns; peers: 3' },
   'round-ms': {
     type: 'number',
     default: 300,
-    describe: 'applications, sizes, log, client, agreed, page: duration of a round, ms',
+    describe: 'applications, sizes, log, client, page: duration of a round, ms; peers: 600',
   },
   'budget-ms': { type: 'number', default: 14_000, describe: 'start no new round of a benchmark after this time, ms' },
   writers: { type: 'string', default: '1,64,1024', describe: 'log: numbers of concurrent writers' },
@@ -24,7 +25,11 @@ export const FLAGS = {
   'warm-up-puts': { type: 'number', default: 20_000, describe: 'visible, spread: puts before the first round' },
   puts: { type: 'number', default: 200_000, describe: 'spread, resp: puts in each round' },
   window: { type: 'number', default: 1_000, describe: 'spread: puts in flight' },
-  keys: { type: 'number', default: 1_000_000, describe: 'keys in the store, where a benchmark fills one' },
+  keys: {
+    type: 'number',
+    default: 1_000_000,
+    describe: 'keys in the store, where a benchmark fills one; peers: 10,000',
+  },
   'value-bytes': { type: 'number', default: 64, describe: 'sync, recovery: size of a value' },
   users: {
     type: 'number',
@@ -44,9 +49,19 @@ export const FLAGS = {
   presses: { type: 'number', default: 200, describe: 'text: key presses of each writer' },
   nodes: { type: 'string', default: '10,20,40', describe: 'gossip: numbers of simulated nodes' },
   shops: { type: 'string', default: '6', describe: 'sites: numbers of shops' },
-  'idle-ms': { type: 'number', default: 30_000, describe: 'sites: how long idle traffic is measured, ms' },
+  'idle-ms': { type: 'number', default: 30_000, describe: 'sites: how long idle nodes are measured, ms; peers: 2,000' },
   orders: { type: 'number', default: 8_000, describe: 'sites: values of about 500 bytes in a backlog' },
   parts: { type: 'string', default: 'puts,start', describe: 'log: parts to run' },
+  stores: { type: 'string', describe: 'peers: only some of embedded,client,etcd,nats,valkey' },
+  rows: { type: 'string', describe: 'peers: only some of idle,get,put,swap,scan,watch,kill,distant' },
+  other: { type: 'string', describe: 'peers: another built checkout of hearsay to measure too' },
+  'peers-dir': {
+    type: 'string',
+    default: join(homedir(), '.cache/hearsay/peers') as string,
+    describe: 'peers: folder with their servers in bin, and their clients in node_modules',
+  },
+  'warm-up-ms': { type: 'number', default: 1_000, describe: 'peers: warm-up before each row, ms' },
+  watchers: { type: 'number', default: 500, describe: 'peers: watchers of one key' },
 } as const
 
 export type BenchOptions = OptionsOf<typeof FLAGS>

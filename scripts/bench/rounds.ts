@@ -12,6 +12,8 @@ export interface Bench {
   readonly name: string
   /** The measured quantity and the baseline. */
   readonly about: string
+  /** Replaces the defaults of these flags. */
+  readonly defaults?: Partial<BenchOptions>
   /** `say` prints results at once, instead of the rows. */
   run(options: BenchOptions, scope: Scope, say: Say): Promise<readonly Row[]>
 }
@@ -105,7 +107,7 @@ export function quantile(values: readonly number[], part: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))] ?? Number.NaN
 }
 
-function spread(values: readonly number[]): Spread {
+export function spread(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1
   const upper = sorted[middle] ?? Number.NaN
@@ -147,7 +149,11 @@ export function table(rows: readonly Row[]): string {
   })
   const headings = hasPeers ? ['peer', 'ratio', 'the peer is'] : ['bare', 'ratio']
   if (hasBareStore) headings.push('bare store', 'its ratio')
-  const all = [['', 'unit', 'hearsay', ...headings, 'goal'], ...cells]
+  return aligned([['', 'unit', 'hearsay', ...headings, 'goal'], ...cells])
+}
+
+/** Pads the cells of all lines to the width of their column. */
+export function aligned(all: readonly (readonly string[])[]): string {
   const widths = all[0]?.map((_, column) => Math.max(...all.map((line) => line[column]?.length ?? 0))) ?? []
   return all
     .map((line) =>
@@ -191,7 +197,7 @@ function goalText(row: Row): string {
   return `≥ ${Number(row.goal.ratioAtLeast.toPrecision(3))}: ${words}`
 }
 
-function figure({ median, least, most }: Spread): string {
+export function figure({ median, least, most }: Spread): string {
   return Number.isFinite(median) ? `${short(median)} (${short(least)}–${short(most)})` : '–'
 }
 

@@ -17,9 +17,12 @@ const TINY = [
   ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
   ['--users', '500', '--warm-up-requests', '5', '--letters', '200', '--typists', '1,2', '--presses', '3'],
+  ['--stores', 'embedded,client', '--warm-up-ms', '5', '--idle-ms', '5', '--watchers', '3'],
 ].flat()
 
 const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
+
+const inBothVariants = (what: string): string[] => [`${what}, embedded`, `${what}, client`]
 
 const ROWS: Readonly<Record<string, readonly string[]>> = {
   log: ['puts, 1 writer', 'puts, 3 writers', 'start, load', 'start, spawn to ready'],
@@ -50,7 +53,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
             `${what}, CPU of all processes`,
           ]),
           'login',
-        ].flatMap((what) => [`${what}, embedded`, `${what}, client`]),
+        ].flatMap(inBothVariants),
         sizes: ['100 B', '2 kB', '20 kB', '500 kB', '20 kB in 400 MB', '2 kB with fsync always']
           .flatMap((size) => [`write ${size}`, `read ${size}`])
           .flatMap((what) => [`${what}, embedded`, `${what}, client`, `${what}, Redis port`]),
@@ -65,6 +68,16 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
           .concat('SET, fsync always, -P 1', 'SET, fsync always, -P 16'),
       }),
   get: ['getSync, bytes', 'get, bytes', 'mirror get, bytes', 'getSync, json', 'get, json'],
+  peers: [
+    ...['idle CPU of a node, client', 'idle memory of a node, client'],
+    ...['gets, 64 callers', 'majority puts, 64 callers', 'lone compare-and-swap'].flatMap(inBothVariants),
+    ...['scan of 1,000 keys', 'a write reaches 3 watchers'].flatMap(inBothVariants),
+    'gap in writes after a kill, client',
+    ...['majority put', 'compare-and-swap', 'a write reaches a watcher'].flatMap((what) => [
+      ...inBothVariants(`30 ms, at the leader: ${what}`),
+      `30 ms, at a follower: ${what}, client`,
+    ]),
+  ],
   heap: ['resident set'],
   client: ['get, 1 in flight', 'get, 3 in flight', 'put, 1 in flight', 'put, 3 in flight'],
   text: ['1 writer', '2 writers'].flatMap((writers) =>
@@ -84,7 +97,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Even at a tiny size, these take minutes together. */
-const WITH_MANY_PROCESSES = ['applications', 'sizes', 'spread', 'resp', 'page']
+const WITH_MANY_PROCESSES = ['applications', 'sizes', 'spread', 'resp', 'peers', 'page']
 
 interface BenchReport {
   readonly bench: string
@@ -117,6 +130,15 @@ describe('npm run bench', () => {
     expect(stdout).toMatch(/hearsay +bare +ratio +goal/)
     expect(stdout).toMatch(/get, bytes +ns +\S+/)
     expect(stdout).toContain('put, 3 in flight')
+  })
+
+  it.runIf(process.platform === 'linux')('peers says how to install a missing store, and measures the others', () => {
+    const choice = ['--stores', 'embedded,etcd', '--rows', 'put', '--peers-dir', scratchFolder()]
+    const sizes = ['--rounds', '1', '--round-ms', '5', '--warm-up-ms', '5', '--keys', '10']
+    const { status, stdout } = runBench('peers', ...choice, ...sizes)
+    expect(status, stdout).toBe(0)
+    expect(stdout).toMatch(/SKIPPED: etcd\..*npm install .*etcd3@\d/)
+    expect(stdout).toMatch(/unit +embedded\nmajority puts, 64 callers +calls\/s +\d/)
   })
 
   it('exits with 2 for an unknown benchmark, size or part', () => {

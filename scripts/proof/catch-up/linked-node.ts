@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs'
 import { type Client, connect, type StatusReport, string } from '../../../src/client/index.ts'
 import { storeErrorOf } from '../../chaos/ledger.ts'
 import { freePorts } from '../../support/free-ports.ts'
+import type { NarrowLink, Side } from '../../support/narrow-link.ts'
 import type { Scope } from '../../support/scope.ts'
 import { ServedNode } from '../../support/served-node.ts'
 import type { Build } from '../release.ts'
-import type { NarrowLink, Side } from './narrow-link.ts'
 
 /** Nodes see a container of 160 MiB. With the memory of the whole machine, they would never reach their ceiling. */
 const SMALL_CONTAINER = { NODE_OPTIONS: '--import=data:text/javascript,process.constrainedMemory=()=>160*2**20' }

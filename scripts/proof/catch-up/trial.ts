@@ -1,11 +1,11 @@
 /** One node catches up with another over a narrow link while writes continue. Afterwards both must hold the same data. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { NarrowLink } from '../../support/narrow-link.ts'
 import { Scope } from '../../support/scope.ts'
 import { until } from '../../support/until.ts'
 import type { Build } from '../release.ts'
 import { LinkedNode, type PeakMemory } from './linked-node.ts'
-import { NarrowLink } from './narrow-link.ts'
 import { CLOCK_KEY, PAGE_BYTES, SteadyLoad } from './steady-load.ts'
 
 export const LINK_BYTES_PER_SECOND = 2_000_000

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { between } from '../../../../sim/faults/family/draw.ts'
-import { NarrowLink } from '../../catch-up/narrow-link.ts'
+import { NarrowLink } from '../../../support/narrow-link.ts'
 import { Machine } from './machine.ts'
 
 const LINE = { bytesPerSecond: 250_000, delayMs: 40 }

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { connect, createServer } from 'node:net'
 import { pipeline, Transform } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Scope } from '../../support/scope.ts'
+import type { Scope } from './scope.ts'
 
 /** A direction makes up for a timer that was late by at most this time. */
 const BURST_MS = 50

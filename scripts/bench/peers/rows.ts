@@ -1,0 +1,45 @@
+/** The rows of the comparison, in the order in which they run on a cluster. */
+
+import type { BenchOptions } from '../options.ts'
+import { gapAfterKill } from './failover.ts'
+import { CALLERS, type Reading, ROUND_TRIP_MS, type Trial } from './trial.ts'
+import { fanOut, gets, idleCpu, idleMemory, lonePut, loneSwap, puts, scan } from './workloads.ts'
+
+/** The names in `--rows`. */
+export const GROUPS = ['idle', 'get', 'put', 'swap', 'scan', 'watch', 'kill', 'distant'] as const
+export type Group = (typeof GROUPS)[number]
+
+export interface PeerRow {
+  readonly group: Group
+  readonly what: string
+  readonly unit: string
+  /** By default, the application is at the site of the leader. */
+  readonly isAtFollower?: boolean
+  run(trial: Trial): Promise<Reading>
+}
+
+export function chosenRows({ rows, keys, watchers }: BenchOptions): PeerRow[] {
+  const distant = (what: string, run: PeerRow['run']): PeerRow[] => [
+    { group: 'distant', what: `${ROUND_TRIP_MS} ms, at the leader: ${what}`, unit: 'ms', run },
+    { group: 'distant', what: `${ROUND_TRIP_MS} ms, at a follower: ${what}`, unit: 'ms', run, isAtFollower: true },
+  ]
+  const all: PeerRow[] = [
+    { group: 'idle', what: 'idle CPU of a node', unit: 'ms per second', run: idleCpu },
+    { group: 'idle', what: 'idle memory of a node', unit: 'MiB', run: idleMemory },
+    { group: 'get', what: `gets, ${CALLERS} callers`, unit: 'calls/s', run: gets },
+    { group: 'put', what: `majority puts, ${CALLERS} callers`, unit: 'calls/s', run: puts },
+    { group: 'swap', what: 'lone compare-and-swap', unit: 'ms', run: loneSwap },
+    { group: 'scan', what: `scan of ${keys.toLocaleString('en-US')} keys`, unit: 'ms', run: scan },
+    {
+      group: 'watch',
+      what: `a write reaches ${watchers} watchers`,
+      unit: 'ms',
+      run: (trial) => fanOut(trial, watchers),
+    },
+    { group: 'kill', what: 'gap in writes after a kill', unit: 'ms', run: gapAfterKill },
+    ...distant('majority put', lonePut),
+    ...distant('compare-and-swap', loneSwap),
+    ...distant('a write reaches a watcher', (trial) => fanOut(trial, 1)),
+  ]
+  return all.filter(({ group }) => rows?.split(',').includes(group) ?? true)
+}

@@ -1,0 +1,103 @@
+/** etcd with its defaults, through etcd3. Reads are serializable, so they need no quorum. */
+
+import { debianAdvice, flagsOf, loadPackage, startServer } from '../installation.ts'
+import { type Connection, HOST, type Member, type Store, type Token, type Value } from '../store.ts'
+
+const PROGRAM = 'etcd'
+/** By default, gRPC shares one socket among all clients of a process. */
+const GRPC_OPTIONS = { 'grpc.use_local_subchannel_pool': 1 }
+
+interface Read<Result> {
+  serializable(isOn: true): { json(): Promise<Result> }
+}
+
+interface Transaction {
+  then(write: unknown): { commit(): Promise<{ succeeded: boolean; header: { revision: string } }> }
+}
+
+interface Watcher {
+  on(event: 'put', listener: (entry: { value: Buffer }) => void): void
+  cancel(): Promise<void>
+}
+
+interface Client {
+  readonly maintenance: { status(): Promise<{ leader: string; header: { member_id: string } }> }
+  get(key: string): Read<Value>
+  getAll(): { prefix(prefix: string): Read<Record<string, Value>> }
+  put(key: string): { value(text: string): { exec(): Promise<unknown> } }
+  if(key: string, field: 'Mod', relation: '==', revision: Token): Transaction
+  watch(): { key(key: string): { create(): Promise<Watcher> } }
+  close(): void
+}
+
+export const etcd: Store = {
+  requirements: {
+    program: PROGRAM,
+    versionMin: '3.5',
+    advice: debianAdvice('etcd-server'),
+    packages: { etcd3: '1.1.2' },
+  },
+  start(scope, { home, members }) {
+    const starts = members.map((member) => {
+      const flags = flagsOf({
+        name: member.name,
+        'data-dir': member.folder,
+        'listen-client-urls': urlOf(member.secondPort),
+        'advertise-client-urls': urlOf(member.secondPort),
+        'listen-peer-urls': urlOf(member.port),
+        'initial-advertise-peer-urls': urlOf(member.advertisedPort),
+        'initial-cluster': members.map(({ name, advertisedPort }) => `${name}=${urlOf(advertisedPort)}`),
+      })
+      return startServer(scope, home, [PROGRAM, ...flags], /ready to serve client requests/)
+    })
+    return Promise.all(starts)
+  },
+  async open({ home, members }) {
+    const { Etcd3 } = loadPackage<{ Etcd3: new (options: object) => Client }>(home, 'etcd3')
+    const clientOf = ({ secondPort }: Member): Client =>
+      new Etcd3({ hosts: urlOf(secondPort), grpcOptions: GRPC_OPTIONS })
+    return {
+      async findLeader() {
+        const leads = await Promise.all(members.map(clientOf).map(isLeader))
+        return members[leads.indexOf(true)]
+      },
+      connect: async (member) => connectionOf(clientOf(member)),
+    }
+  },
+}
+
+function urlOf(port: number): string {
+  return `http://${HOST}:${port}`
+}
+
+async function isLeader(client: Client): Promise<boolean> {
+  const status = await client.maintenance.status()
+  client.close()
+  return status.leader === status.header.member_id
+}
+
+function connectionOf(client: Client): Connection {
+  const writeOf = (key: string, value: Value) => client.put(key).value(JSON.stringify(value))
+  let watcher: Watcher | undefined
+  return {
+    get: (key) => client.get(key).serializable(true).json(),
+    put: (key, value) => writeOf(key, value).exec(),
+    async swap(key, value, token) {
+      const result = await client
+        .if(key, 'Mod', '==', token ?? 0)
+        .then(writeOf(key, value))
+        .commit()
+      if (!result.succeeded) throw new Error(`${key} has another revision`)
+      return result.header.revision
+    },
+    scan: async (prefix) => Object.values(await client.getAll().prefix(prefix).serializable(true).json()),
+    async watch(key, onValue) {
+      watcher = await client.watch().key(key).create()
+      watcher.on('put', (entry) => onValue(JSON.parse(entry.value.toString())))
+    },
+    async [Symbol.asyncDispose]() {
+      await watcher?.cancel()
+      client.close()
+    },
+  }
+}
