@@ -37,16 +37,14 @@ export function loadPackage<Exports>(home: string, name: string): Exports {
   return createRequire(join(home, 'package.json'))(name)
 }
 
-/** Resolves when the server has logged `ready`. It leads a process group, so its forks end with it. */
+/** Resolves when the server has logged `ready`. */
 export async function startServer(
   scope: Scope,
   home: string,
   [program = '', ...args]: readonly string[],
   ready: RegExp,
 ): Promise<Subprocess> {
-  const server = scope.keep(
-    new Subprocess(program, args, { env: environmentOf(home), detached: true, mergesOutput: true }),
-  )
+  const server = scope.keep(new Subprocess(program, args, { env: environmentOf(home), mergesOutput: true }))
   const late = setTimeout(() => server.kill(), WAIT_MS)
   await server.until(ready).finally(() => clearTimeout(late))
   return server
