@@ -76,6 +76,8 @@ const CHOICES: Record<'parts' | 'stores' | 'rows', readonly string[]> = {
 for (const flag of ['parts', 'stores', 'rows'] as const)
   if (argv[flag]?.split(',').some((name) => !CHOICES[flag].includes(name)))
     refuse(`--${flag} takes some of ${CHOICES[flag]}`)
+if (argv._.includes('agreed'))
+  refuse('agreed was replaced by peers: run `npm run bench -- peers --stores client,etcd --rows swap`')
 for (const name of argv._) if (!BENCHES.some((bench) => bench.name === name)) refuse(`unknown benchmark: ${name}`)
 
 for (const bench of BENCHES.filter(({ name }) => argv._.length === 0 || argv._.includes(name))) {

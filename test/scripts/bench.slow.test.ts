@@ -141,6 +141,10 @@ describe('npm run bench', () => {
     expect(stdout).toMatch(/unit +embedded\nmajority puts, 64 callers +calls\/s +\d/)
   })
 
+  it('says which benchmark has replaced agreed', () => {
+    expect(runBench('agreed')).toMatchObject({ status: 2, stderr: expect.stringContaining('npm run bench -- peers') })
+  })
+
   it('exits with 2 for an unknown benchmark, size or part', () => {
     for (const flags of [['nothing'], ['log', '--writers', 'many'], ['log', '--parts', 'nothing']])
       expect(runBench(...flags).status).toBe(2)
