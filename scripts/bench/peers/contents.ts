@@ -31,11 +31,11 @@ export function stockSerials({ options }: Trial): number[] {
 
 export async function fill(trial: Trial): Promise<void> {
   await inLanes(FILL_LANES, trial.options.keys, (serial) => trial.kv.put(STOCK + serial, valueFor(serial)))
-  // A scan would raise the idle memory.
+  // Reads only the last key, because a scan would raise the idle memory.
   const last = trial.options.keys - 1
   for (const member of trial.cluster.members) {
     await using kv = await trial.driver.connect(member)
-    await until(`${member.name} has all keys`, WAIT_MS, async () => (await kv.get(STOCK + last))?.serial === last)
+    await until(`${member.name} has the last key`, WAIT_MS, async () => (await kv.get(STOCK + last))?.serial === last)
   }
 }
 

@@ -27,11 +27,6 @@ export function inspect(home: string, { program, versionMin, advice, packages }:
   return { kind: 'incomplete', advice: steps.join(' ') }
 }
 
-/** Unpacking a package starts no service, unlike installing it. */
-export function debianAdvice(name: string): Requirements['advice'] {
-  return (home) => `unpack ${name} of Debian 13 or later with \`dpkg -x\`, and copy the program to ${join(home, 'bin')}`
-}
-
 /** The caller declares the types that it uses, so that the type check passes without the package. */
 export function loadPackage<Exports>(home: string, name: string): Exports {
   return createRequire(join(home, 'package.json'))(name)

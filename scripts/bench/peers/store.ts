@@ -70,7 +70,7 @@ export interface Requirements {
 export interface Store {
   /** Only peers have them. */
   readonly requirements?: Requirements
-  /** Runs in the main process. Returns the servers in the order of their members, followed by any others. */
+  /** Runs in the main process. Returns the servers in the order of their members, followed by any sentinels. */
   start(scope: Scope, cluster: Cluster): Promise<Subprocess[]>
   /** Runs in the application's process, and its resources end with that. */
   open(cluster: Cluster): Promise<Driver>

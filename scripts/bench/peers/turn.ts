@@ -29,8 +29,6 @@ export async function takeTurn(
   const serverPids = servers.flatMap(({ child }) => child.pid ?? [])
   const application = new RemoteModule<typeof Application>(scope, 'application', APPLICATION)
   await application.ask('open', store, { cluster, serverPids, options })
-  // Garbage collection and compaction continue after the cluster has been filled.
-  if (rows.some(({ group }) => group === 'idle')) await sleep(options.idleMs)
 
   const limitMs = 2 * (WAIT_MS + options.warmUpMs + options.roundMs + options.idleMs)
   for (const row of rows) {

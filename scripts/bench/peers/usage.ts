@@ -11,8 +11,10 @@ export function cpuMsOf(pids: readonly number[]): number {
   return ns / 1e6
 }
 
-export function residentMiBOf(pids: readonly number[]): number {
-  return pids.reduce((kiB, pid) => kiB + numberIn(`/proc/${pid}/status`, /^VmRSS:\s+(\d+)/m), 0) / 1_024
+/** `VmRSS` is all resident memory. `RssAnon` excludes mapped files, such as the program. */
+export function memoryMiBOf(pids: readonly number[], field: 'VmRSS' | 'RssAnon'): number {
+  const pattern = new RegExp(`^${field}:\\s+(\\d+)`, 'm')
+  return pids.reduce((kiB, pid) => kiB + numberIn(`/proc/${pid}/status`, pattern), 0) / 1_024
 }
 
 function numberIn(file: string, pattern: RegExp): number {

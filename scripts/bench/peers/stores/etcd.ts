@@ -1,14 +1,19 @@
 /** etcd with its defaults, through etcd3. Reads are serializable, so they need no quorum. */
 
-import { debianAdvice, flagsOf, loadPackage, startServer } from '../installation.ts'
+import { join } from 'node:path'
+import { flagsOf, loadPackage, startServer } from '../installation.ts'
 import { type Connection, HOST, type Member, type Store, type Token, type Value } from '../store.ts'
 
 const PROGRAM = 'etcd'
-/** By default, gRPC shares one socket among all clients of a process. */
-const GRPC_OPTIONS = { 'grpc.use_local_subchannel_pool': 1 }
+/** By default, gRPC shares one socket among all clients of a process, and refuses a scan of more than 4 MiB. */
+const GRPC_OPTIONS = { 'grpc.use_local_subchannel_pool': 1, 'grpc.max_receive_message_length': -1 }
+
+interface Entry {
+  readonly value: Buffer
+}
 
 interface Read<Result> {
-  serializable(isOn: true): { json(): Promise<Result> }
+  serializable(isOn: true): Result
 }
 
 interface Transaction {
@@ -16,14 +21,14 @@ interface Transaction {
 }
 
 interface Watcher {
-  on(event: 'put', listener: (entry: { value: Buffer }) => void): void
+  on(event: 'put', listener: (entry: Entry) => void): void
   cancel(): Promise<void>
 }
 
 interface Client {
   readonly maintenance: { status(): Promise<{ leader: string; header: { member_id: string } }> }
-  get(key: string): Read<Value>
-  getAll(): { prefix(prefix: string): Read<Record<string, Value>> }
+  get(key: string): Read<{ json(): Promise<Value> }>
+  getAll(): { prefix(prefix: string): Read<{ exec(): Promise<{ kvs: Entry[] }> }> }
   put(key: string): { value(text: string): { exec(): Promise<unknown> } }
   if(key: string, field: 'Mod', relation: '==', revision: Token): Transaction
   watch(): { key(key: string): { create(): Promise<Watcher> } }
@@ -34,7 +39,7 @@ export const etcd: Store = {
   requirements: {
     program: PROGRAM,
     versionMin: '3.5',
-    advice: debianAdvice('etcd-server'),
+    advice: (home) => `download it from https://github.com/etcd-io/etcd/releases to ${join(home, 'bin')}`,
     packages: { etcd3: '1.1.2' },
   },
   start(scope, { home, members }) {
@@ -70,6 +75,10 @@ function urlOf(port: number): string {
   return `http://${HOST}:${port}`
 }
 
+function parseValue({ value }: Entry): Value {
+  return JSON.parse(value.toString())
+}
+
 async function isLeader(client: Client): Promise<boolean> {
   const status = await client.maintenance.status()
   client.close()
@@ -90,10 +99,13 @@ function connectionOf(client: Client): Connection {
       if (!result.succeeded) throw new Error(`${key} has another revision`)
       return result.header.revision
     },
-    scan: async (prefix) => Object.values(await client.getAll().prefix(prefix).serializable(true).json()),
+    async scan(prefix) {
+      const { kvs } = await client.getAll().prefix(prefix).serializable(true).exec()
+      return kvs.map(parseValue)
+    },
     async watch(key, onValue) {
       watcher = await client.watch().key(key).create()
-      watcher.on('put', (entry) => onValue(JSON.parse(entry.value.toString())))
+      watcher.on('put', (entry) => onValue(parseValue(entry)))
     },
     async [Symbol.asyncDispose]() {
       await watcher?.cancel()

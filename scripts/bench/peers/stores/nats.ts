@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../../../support/until.ts'
-import { debianAdvice, loadPackage, startServer } from '../installation.ts'
+import { loadPackage, startServer } from '../installation.ts'
 import { type Connection, HOST, type Member, type Store, type Token, type Value, WAIT_MS } from '../store.ts'
 
 const PROGRAM = 'nats-server'
@@ -32,8 +32,9 @@ type Buckets = Record<'create' | 'open', (name: string, options: object) => Prom
 export const nats: Store = {
   requirements: {
     program: PROGRAM,
-    versionMin: '2.10',
-    advice: debianAdvice(PROGRAM),
+    // Earlier versions also sync each message of the stream, and those before 2.10.23 do not sync the Raft log.
+    versionMin: '2.15',
+    advice: (home) => `download it from https://github.com/nats-io/nats-server/releases to ${join(home, 'bin')}`,
     packages: { [TRANSPORT_PACKAGE]: '3.4.0', [KV_PACKAGE]: '3.4.0' },
   },
   async start(scope, { home, members }) {

@@ -1,6 +1,9 @@
 /**
  * Calls Valkey through ioredis. A write is durable when `WAIT 1` returns, because with `appendfsync always` a replica
- * syncs before it replies. `WAIT` blocks its connection, so all writes of one event-loop turn share a single one.
+ * syncs before it sends any reply. `WAITAOF` would wait longer for the same durability: the replica composes its reply
+ * before that sync, and so reports the synced offset only in the next one.
+ *
+ * `WAIT` blocks its connection, so all writes of one event-loop turn share a single one.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
