@@ -1,6 +1,7 @@
 /** Randomly breaks or stalls a client's connection, since the plan's faults rarely affect the clients of a program. */
 
 import type { Client } from '../../src/client/client.ts'
+import { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, pauseMs } from '../faults/family/draw.ts'
 import type { Program } from './program.ts'
@@ -19,4 +20,10 @@ export async function disturbLine(program: Program, rng: Rng, client: Client<str
     await sleep(between(rng, 0, anyOf(rng, SILENCE_MS_MAX)))
     reconnect()
   }
+}
+
+/** Rethrows the errors that no fault explains. */
+export function ignoreUnavailable(error: unknown): undefined {
+  if (error instanceof HearsayError && error.retryable) return undefined
+  throw error
 }

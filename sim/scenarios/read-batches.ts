@@ -6,10 +6,10 @@
 
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
-import { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Program } from '../program/program.ts'
+import { ignoreUnavailable } from '../program/unsteady-line.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 8_000
@@ -78,9 +78,4 @@ async function scan(client: Client<string>): Promise<readonly (string | undefine
   const found = new Map<string, string>()
   for await (const { key, value } of client.scan({ prefix: 'set/' })) found.set(key, value)
   return KEYS.map((key) => found.get(key))
-}
-
-function ignoreUnavailable(error: unknown): undefined {
-  if (error instanceof HearsayError && error.retryable) return undefined
-  throw error
 }

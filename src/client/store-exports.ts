@@ -34,6 +34,7 @@ export type { Elections, Lease, LeaseHolder, LeaseOptions } from './leases/lease
 export type {
   AddOptions,
   AgreeOptions,
+  BatchAdd,
   BatchDelete,
   BatchOperation,
   BatchOptions,

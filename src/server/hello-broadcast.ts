@@ -16,7 +16,7 @@ const FOR_PEERS_ONLY: readonly Feature[] = ['revocations', 'stopping', 'absences
 const PEER_FEATURES = FEATURES.filter((feature) => !FOR_PEERS_ONLY.includes(feature))
 const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
 /** The features that the node announces in its hello to clients. */
-const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES, 'counterRevert'])]
+const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES, 'counterRevert', 'batchAdd'])]
 
 export interface Hello {
   /** The parts that can change, as text. A client needs another hello only if it differs. */

@@ -123,6 +123,7 @@ const CALLS: Record<string, Call> = {
   'a put in a batch': async (kv, o) => void (await kv.batch([{ type: 'put', key: 'k/a', value: 2, ...o }])),
   'a del in a batch': async (kv, o) => void (await kv.batch([{ type: 'del', key: 'k/a', ...o }])),
   'a touch in a batch': async (kv, o) => void (await kv.batch([{ type: 'touch', key: 'k/a', ttl: 60_000, ...o }])),
+  'an add in a batch': async (kv, o) => void (await kv.batch([{ type: 'add', key: 'fresh', by: 2, ...o }])),
   'offline.set': onDevice((device, o) => device.set('k/a', 2, o)),
   'offline.delete': onDevice((device, o) => device.delete('k/a', o)),
   'offline.sync': onDevice((device, o) => device.sync(o)),

@@ -1,11 +1,11 @@
 /** Nodes and clients of a release share a cluster with those of this version. `npm run proof -- upgrade` runs longer. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Build, FIRST_RELEASE, RELEASES } from '../../scripts/proof/release.ts'
+import { type Build, FIRST_RELEASE, RELEASES, releasesWith } from '../../scripts/proof/release.ts'
 import { type Client, connect, type Store } from '../../src/client/index.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
 import { atEnd } from '../support/cleanup.ts'
-import { QUIET, startNode } from '../support/nodes.ts'
+import { QUIET, startClient, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 let nodes: HearsayNode[]
@@ -131,5 +131,30 @@ describe('a cluster with a node of the first release', () => {
     const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('does not know elements') }
     await expect(client.set('s').watch().next()).rejects.toMatchObject(refusal)
     await expect(client.map('m').mirror().ready).rejects.toMatchObject(refusal)
+  })
+})
+
+describe.each(releasesWith('merged values'))('a batch with an increment, beside a node of $commit', (release) => {
+  useMixedCluster(useRelease(release))
+
+  it('replicates to that node, which refuses all of the next one after a failover', async () => {
+    const [old, present] = nodes as [HearsayNode, HearsayNode]
+    const kv = startClient(present.url)
+    const sell = (key: string) =>
+      kv.batch(
+        [
+          { type: 'put', key, value: 1 },
+          { type: 'add', key: 'stock', by: -1 },
+        ],
+        { ack: 2 },
+      )
+    await sell('first')
+    await present.close()
+    await expect(sell('second')).rejects.toMatchObject({
+      code: 'ERR_UNREACHABLE',
+      cause: 'batchAdd',
+      maybeApplied: false,
+    })
+    expect(await old.getMany(['first', 'second', 'stock'])).toEqual([1, undefined, -1])
   })
 })

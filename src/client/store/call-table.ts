@@ -18,6 +18,7 @@ import {
   warns,
 } from '../calls/option-rules.ts'
 import type {
+  BatchAdd,
   BatchDelete,
   BatchPut,
   BatchTouch,
@@ -215,7 +216,7 @@ export const RANKING_CALLS: CallTable<EmbeddedRanking> = callTable<EmbeddedRanki
   delete: ELEMENT_DELETE,
 })
 
-/** Programs spread entries, events and their own records into operations, so no further property is refused. */
+/** Programs spread entries, events and their own records into operations, so by default a further property only warns. */
 const OPERATION = {
   ...LENIENT,
   ...uses('type', 'key', 'ifVersion'),
@@ -225,17 +226,26 @@ const OPERATION = {
   agree: NO_AGREE,
 }
 
-export const OPERATIONS: Readonly<Record<(BatchPut | BatchDelete | BatchTouch)['type'], CallRules>> = {
+const NO_EXPIRES_AT = warns('use ttl, in ms from now', isOff)
+
+export const OPERATIONS: Readonly<Record<(BatchPut | BatchDelete | BatchTouch | BatchAdd)['type'], CallRules>> = {
   put: callRules<BatchPut>('a put in a batch', {
     ...OPERATION,
     ...uses('value', 'ttl'),
     // The import passes these for an element of a merged value.
     element: 'used',
     by: 'harmless',
-    expiresAt: warns('use ttl, in ms from now', isOff),
+    expiresAt: NO_EXPIRES_AT,
   }),
   del: callRules<BatchDelete>('a del in a batch', OPERATION),
   touch: callRules<BatchTouch>('a touch in a batch', { ...OPERATION, ...uses('ttl') }),
+  add: callRules<BatchAdd>('an add in a batch', {
+    ...OPERATION,
+    ...STRICT,
+    ...uses('by', 'ttl'),
+    ...ruleFor(['field', 'member'], refuses('a batch adds only to counters; use map(key).add or ranking(key).add')),
+    expiresAt: NO_EXPIRES_AT,
+  }),
 }
 
 const DEVICE_WRITE = {

@@ -50,8 +50,8 @@ export function rangeToDelete(prefix: string, options: DeletePrefixOptions = {})
  * Deletes the keys in order, and returns their number. Keys that are written concurrently into the part already
  * processed remain. An error has `maybeApplied` if some keys were already deleted.
  */
-export async function deleteRange(
-  store: Pick<Store<unknown>, 'keys' | 'batch'>,
+export async function deleteRange<V>(
+  store: Pick<Store<V>, 'keys' | 'batch'>,
   range: KeyRange,
   { reverse = false, limit = Number.POSITIVE_INFINITY, hasIgnoredScope, ack, signal, timeout }: DeleteRangeOptions = {},
 ): Promise<number> {

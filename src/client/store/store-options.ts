@@ -117,5 +117,18 @@ export interface BatchTouch extends Pick<TouchOptions, 'ttl' | 'ifVersion'> {
   readonly key: string
 }
 
-/** One operation of a `batch`. */
+/**
+ * An increment of a counter in a batch, such as `{ type: 'add', key: 'stock', by: -1 }`. As in `counter.add`, a missing
+ * key counts as 0. `ifVersion` takes the version from `getEntry`, and may not notice increments from other nodes.
+ */
+export interface BatchAdd extends Pick<DeleteOptions, 'ifVersion'> {
+  readonly type: 'add'
+  readonly key: string
+  /** A safe integer, which may be negative. */
+  readonly by: number
+  /** The time to live in ms. It applies only if this operation creates the counter. */
+  readonly ttl?: number | undefined
+}
+
+/** A put or a delete in a `batch`, which also accepts `BatchTouch` and `BatchAdd`. */
 export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete

@@ -8,10 +8,16 @@ import { A, AGE_MS, B, connected, errorOf, withTwoNodes } from '../../support/vi
 
 const UNKNOWN_OUTCOME = { code: 'ERR_UNREACHABLE', maybeApplied: true }
 
+const SALE = [
+  { type: 'put', key: 'sale', value: 'tea' },
+  { type: 'add', key: 'n', by: 100 },
+] as const
+
 const ADDITIONS: readonly (readonly [what: string, add: (kv: Client<string>) => Promise<unknown>])[] = [
   ['a counter', (kv) => kv.counter('n').add(100)],
   ['a field', (kv) => kv.map('n').add('eggs', 100)],
   ['a score', (kv) => kv.ranking('n').add('ada', 100)],
+  ['a counter in a batch', (kv) => kv.batch(SALE)],
 ]
 
 /** A client of two nodes that do not replicate. The first one applies writes, and answers none. */
@@ -74,6 +80,17 @@ describe('an addition whose client reconnects to the same process', () => {
     const { time, net, host, kv, serve } = await connected({ urls: [A] })
     host.holdAnswers = true
     const sum = kv.counter('n').add(100)
+    await time.settle()
+    net.kill(A)
+    host.release()
+    serve(A, { host })
+    expect(await time.result(sum, 1_000)).toBe(100)
+  })
+
+  it('counts once in a batch whose answer was lost', async () => {
+    const { time, net, host, kv, serve } = await connected({ urls: [A] })
+    host.holdAnswers = true
+    const sum = kv.batch(SALE).then(() => kv.counter('n').get())
     await time.settle()
     net.kill(A)
     host.release()

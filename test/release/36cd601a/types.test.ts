@@ -81,6 +81,32 @@ it('infers the parameters of a mock for a method that has gained overloads', () 
   assertType<yjs.HearsayProvider['off']>((_name, _listener) => {})
 })
 
+type Operation = released.clientEntry.BatchOperation<V> | released.clientEntry.BatchTouch
+
+it('adds no operation to the types of a batch', () => {
+  expectTypeOf<client.BatchOperation['type']>().toEqualTypeOf<'put' | 'del'>()
+  expectTypeOf<Parameters<client.Store<V>['batch']>[0][number]>().toEqualTypeOf<Operation>()
+  expectTypeOf<released.clientEntry.Store<V>['batch']>().toExtend<client.Store<V>['batch']>()
+})
+
+it('infers only the operations of the release for a wrapper of batch', () => {
+  const wrap = (kv: client.Store<V>): Pick<client.Store<V>, 'batch'> => ({
+    batch(operations, options) {
+      assertType<readonly Operation[]>(operations)
+      for (const operation of operations) {
+        if (operation.type === 'put') assertType<V>(operation.value)
+        else if (operation.type === 'touch') assertType<number | null>(operation.ttl)
+        else if (operation.type !== 'del') assertType<never>(operation)
+      }
+      return kv.batch(
+        operations.map((operation) => ({ ...operation, key: `app/${operation.key}` })),
+        options,
+      )
+    },
+  })
+  expectTypeOf(wrap).returns.toExtend<Pick<released.clientEntry.Store<V>, 'batch'>>()
+})
+
 it('adds no event type to a watch with untyped options', () => {
   const watch = (kv: client.Store<V>) => kv.watch(JSON.parse('{}'))
   expectTypeOf(watch).returns.toExtend<released.clientEntry.Watch<V>>()
