@@ -142,6 +142,13 @@ export class Device {
     return [...saved, ...shown]
   }
 
+  /** Whether a page or the disk has a change of this key that is not settled. */
+  hasUnsent(key: string): boolean {
+    const { lines, journal } = this.disk
+    const savedKeys = [...lines.changes.keys(), ...Array.from(journal.values(), ([saved]) => saved)]
+    return savedKeys.includes(PREFIX + key) || this.tabs.some(({ mirror }) => mirror.unsent.has(key))
+  }
+
   /** Closes the page immediately, and abandons everything that it had in progress. */
   kill(tab: Tab): void {
     this.tabs = this.tabs.filter((other) => other !== tab)

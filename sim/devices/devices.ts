@@ -43,7 +43,10 @@ export class Devices implements DeviceEvents {
   readonly #servers: Servers
   readonly #diskFailures = new DiskFailures()
   readonly #truth = new DeviceTruth((value) => this.#mayBeForgotten(value))
-  readonly #rules = new WriteRules((note) => this.#mayBeForgotten(note.slice(PREFIX.length)))
+  readonly #rules = new WriteRules(
+    (note) => this.#mayBeForgotten(note.slice(PREFIX.length)),
+    () => this.#cluster.exemptions.grant('misdatedDeviceChange'),
+  )
   readonly #findings: string[] = []
   readonly #lone: SimNode | undefined
   readonly #foreign: SimNode
@@ -197,7 +200,7 @@ export class Devices implements DeviceEvents {
       if (seen === undefined) return
       cluster.say(`${device.name} deletes ${seen}`)
       this.#truth.gaveUp(PREFIX + key, device.name, seen, at)
-      this.#rules.changed(device.name, PREFIX + key, at)
+      this.#rules.changed(device.name, PREFIX + key, undefined, at, device.hasUnsent(key))
       void tab.mirror.delete(key)
       return
     }
@@ -221,7 +224,7 @@ export class Devices implements DeviceEvents {
   #set(device: Device, tab: Tab, key: string, value: string, ttl?: number): void {
     const over = `over ${tab.mirror.get(key)}${ttl === undefined ? '' : `, for ${ttl} ms`}`
     this.#cluster.say(`${device.name} writes ${value} at ${key} ${over} in tab ${device.tabs.indexOf(tab)}`)
-    this.#rules.changed(device.name, PREFIX + key, this.#cluster.now())
+    this.#rules.changed(device.name, PREFIX + key, value, this.#cluster.now(), device.hasUnsent(key))
     this.#diskFailures.willSet(device, key, value)
     this.#unsaved.set(value, tab)
     const forget = (): void => void this.#unsaved.delete(value)
@@ -344,6 +347,7 @@ export class Devices implements DeviceEvents {
     this.#hasCopies = true
     for (const { name } of [device, other]) this.#rules.disturbed(name, this.#cluster.now())
     for (const value of device.unsent) this.#excuse(value)
+    this.#rules.copiedDisk(other.name, device.name)
     device.disk = other.disk.copy()
     this.#reloadAll(device)
     if (other !== device) for (const value of device.unsent) this.#truth.copied(value, [device.name, other.name])

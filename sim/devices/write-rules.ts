@@ -7,6 +7,7 @@ import { string } from '../../src/client/codecs/codec.ts'
 import type { Version } from '../../src/core/model/entry.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
+import { getOrInsert } from '../get-or-insert.ts'
 
 /** A device may treat a value as its own if a node accepted it within this time of the device possibly sending it. */
 const OWN_MS = 4_000
@@ -17,8 +18,8 @@ export class WriteRules {
   readonly findings: string[] = []
   /** Device → when its clock was last set, or its disk or server replaced. */
   readonly #disturbedMs = new Map<string, number>()
-  /** `key value` of all writes that any device has sent. */
-  readonly #sentValues = new Set<string>()
+  /** Device → key → the values that it has set or sent since it last had no unsent change of that key. */
+  readonly #attempts = new Map<string, Map<string, Set<string | undefined>>>()
   /** Version → the value that an online client wrote. */
   readonly #online = new Map<string, string>()
   readonly #versions: Version[] = []
@@ -29,10 +30,12 @@ export class WriteRules {
   /** New key that has not been sent yet → the key that the same tab created before it. */
   readonly #unsent = new Map<string, string | undefined>()
   readonly #mayBeForgotten: (newKey: string) => boolean
+  readonly #excuseMisdating: () => boolean
 
-  /** `mayBeForgotten` is asked only if a finding depends on it. */
-  constructor(mayBeForgotten: (newKey: string) => boolean) {
+  /** Both functions are called only if a finding depends on them. */
+  constructor(mayBeForgotten: (newKey: string) => boolean, excuseMisdating: () => boolean) {
     this.#mayBeForgotten = mayBeForgotten
+    this.#excuseMisdating = excuseMisdating
   }
 
   wroteOnline({ time, origin }: Version, value: string): void {
@@ -40,13 +43,22 @@ export class WriteRules {
     this.#versions.push({ time, origin })
   }
 
-  changed(device: string, key: string, atMs: number): void {
+  /** `isSuperseding`: the change may replace an unsent one, and inherit its attempts. */
+  changed(device: string, key: string, value: string | undefined, atMs: number, isSuperseding: boolean): void {
+    const attempts = this.#attemptsOf(device, key)
+    if (!isSuperseding) attempts.clear()
+    attempts.add(value)
     this.#changedMs.set(`${device} ${key}`, atMs)
   }
 
   /** The device's clock was set, or its disk or server was replaced. */
   disturbed(device: string, atMs: number): void {
     this.#disturbedMs.set(device, atMs)
+  }
+
+  copiedDisk(from: string, to: string): void {
+    for (const [key, values] of this.#attempts.get(from) ?? [])
+      for (const value of values) this.#attemptsOf(to, key).add(value)
   }
 
   created(key: string, after: string | undefined): void {
@@ -74,7 +86,7 @@ export class WriteRules {
     if (theirs !== undefined && theirs !== text && isLater && !mayBeOwn && !this.#mayMisjudge(device, key, theirs))
       this.findings.push(`${device} replaces ${theirs} at ${key} by ${text ?? 'a delete'}, which is older`)
     this.#recordSendTime(`${device} ${key} ${text}`, atMs)
-    this.#sentValues.add(`${key} ${text}`)
+    this.#attemptsOf(device, key).add(text)
   }
 
   /**
@@ -84,7 +96,13 @@ export class WriteRules {
   #mayMisjudge(device: string, key: string, theirs: string): boolean {
     const disturbedMs = this.#disturbedMs.get(device)
     if (disturbedMs === undefined) return false
-    return Number(this.#changedMs.get(`${device} ${key}`)) <= disturbedMs || this.#sentValues.has(`${key} ${theirs}`)
+    const isEarlier = Number(this.#changedMs.get(`${device} ${key}`)) <= disturbedMs
+    return (isEarlier || this.#attemptsOf(device, key).has(theirs)) && this.#excuseMisdating()
+  }
+
+  #attemptsOf(device: string, key: string): Set<string | undefined> {
+    const byKey = getOrInsert(this.#attempts, device, () => new Map())
+    return getOrInsert(byKey, key, () => new Set())
   }
 
   /**

@@ -31,10 +31,11 @@ const TEXTS = {
   writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
   unsyncedWrite: 'an acknowledged write is missing, because its process ended before the next sync of the interval',
   shutdownWithoutPeer:
-    'a node shuts down with the only copy of a write, because a fault kept every peer from confirming it in time',
+    'a node shuts down with the only copy of a write, because a fault or a slow line kept every peer from confirming it in time',
   handOverToCrashedNode:
     'a node shuts down with the only copy of a write, because the peer that confirmed it has crashed',
-  logOfFailingDisk: 'a log exceeds its size limit, because its disk is damaged or may have failed a checkpoint',
+  logOfFailingDisk:
+    'a log exceeds its size limit, because it has quarantined files or may just have failed a checkpoint',
   deathAfterDisturbance:
     'a running node is declared dead, because it, its accuser or the way between them was just disturbed',
   comparisonWithClockAhead:
@@ -44,8 +45,8 @@ const TEXTS = {
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   strandedByProgram:
-    'the nodes need not agree, because a program has removed the hubs or seeds through which they would meet',
-  lineTooSlow: 'time limits and idle traffic are not checked, because the line of a site is too slow for probes',
+    'nodes without a link need not agree, because a program has removed the hubs or seeds through which they would meet',
+  lineTooSlow: 'the time limits and idle traffic of a node are not checked, because its line is too slow for probes',
   shopAwaitsLink: 'a shop that has just started or learned of an unreachable one without dialOnly is not ready',
   expiryReplacedFromFuture:
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
@@ -66,6 +67,8 @@ const TEXTS = {
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
   voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
+  agreedPauseAfterClockAhead:
+    'agreed calls pause for a minute, because a voter has believed a clock that was far ahead',
   votersReplacedByOperator:
     'a list of voters is not checked, because an operator has given one of its seats to another node',
   votersNamedApart:
@@ -106,6 +109,8 @@ const TEXTS = {
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
   unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',
   failedDeviceDisk: 'a device has forgotten what became of a change, or its cluster, because its disk was failing',
+  misdatedDeviceChange:
+    'a device replaces a newer value, because its clock was set, or its disk or server was replaced',
 } as const
 
 export type Exemption = keyof typeof TEXTS
@@ -125,6 +130,7 @@ const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
   'expiryReplacedFromFuture',
   'expiryBeforeClockReset',
   'agreedReadWithClockAhead',
+  'agreedPauseAfterClockAhead',
   'agreedExpiryByFastestClock',
   'markerAheadOfClocks',
   'writeBelowClockAhead',

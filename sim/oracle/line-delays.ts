@@ -1,6 +1,8 @@
 /** How slow the lines of a plan's sites are, and whether the time limits of checkers can hold on them. */
 
+import { MESH_MAX } from '../../src/core/membership/topology.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import { isShop } from '../network/sites.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Scene } from './checker.ts'
@@ -21,14 +23,33 @@ export function linkDelayMsMax({ delayMs, sites = [] }: Plan, bytes: number): nu
   return baseMs + Math.max(0, ...lineMs) + Math.max(0, ...hubLineMs)
 }
 
+/** The plan without the lines of all other nodes. */
+export function withLinesOf(plan: Plan, names: readonly string[]): Plan {
+  if (plan.sites === undefined) return plan
+  return { ...plan, sites: plan.sites.filter(({ nodes }) => names.some((name) => nodes.includes(name))) }
+}
+
 /**
  * Whether even an idle line may delay a probe beyond its timeout. Grants the exemption if so.
  * With `names`, only the lines of those nodes count.
  */
 export function isLineTooSlow({ plan, ledger }: Scene, names?: readonly string[]): boolean {
-  if (plan.sites === undefined) return false
-  const sites = plan.sites.filter(({ nodes }) => names?.some((name) => nodes.includes(name)) ?? true)
-  const isLong = 2 * linkDelayMsMax({ ...plan, sites }, PROBE_BYTES) >= REPLICA_DEFAULTS.probeTimeoutMs
-  const isNarrow = sites.some(({ bytesPerSecond = BYTES_PER_SECOND_MIN }) => bytesPerSecond < BYTES_PER_SECOND_MIN)
+  const own = names === undefined ? plan : withLinesOf(plan, names)
+  if (own.sites === undefined) return false
+  const isLong = 2 * linkDelayMsMax(own, PROBE_BYTES) >= REPLICA_DEFAULTS.probeTimeoutMs
+  const isNarrow = own.sites.some(({ bytesPerSecond = BYTES_PER_SECOND_MIN }) => bytesPerSecond < BYTES_PER_SECOND_MIN)
   return ledger.exemptions.grant('lineTooSlow', isLong || isNarrow)
+}
+
+/**
+ * The nodes whose messages to each other cross no line that is too slow. A shop may choose any hub as its relay, and
+ * without a full mesh a message may pass through any node.
+ */
+export function fastNodesOf(scene: Scene): readonly SimNode[] {
+  const { nodes, plan } = scene
+  if (!isLineTooSlow(scene)) return nodes
+  const names = nodes.map(({ name }) => name)
+  if (nodes.length > MESH_MAX) return isLineTooSlow(scene, names) ? [] : nodes
+  const hubs = names.filter((name) => !isShop(plan.sites, name))
+  return nodes.filter(({ name }) => !isLineTooSlow(scene, hubs.includes(name) ? [name] : [name, ...hubs]))
 }

@@ -21,3 +21,13 @@ export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
     return awaitsSeed || others.some(isOutOfReach)
   })
 }
+
+/** Divides the serving nodes into the groups that their links connect. */
+export function linkedGroupsOf(nodes: readonly SimNode[]): readonly (readonly SimNode[])[] {
+  let groups: SimNode[][] = []
+  for (const { node, replica } of serving(nodes)) {
+    const reached = groups.filter((group) => group.some(({ name }) => replica.linked.has(name)))
+    groups = [...groups.filter((group) => !reached.includes(group)), [...reached.flat(), node]]
+  }
+  return groups
+}

@@ -1,6 +1,7 @@
 /** The nodes that a program has crashed, stopped or paused. The simulator leaves them so until the program ends. */
 
 import type { SimNode } from '../cluster/sim-node.ts'
+import type { Hinders } from '../oracle/program-faults.ts'
 import type { Simulation } from '../run/simulation.ts'
 
 export class Outages {
@@ -50,7 +51,7 @@ export class Outages {
   pause(node: SimNode): void {
     if (this.#paused.has(node) || this.#down.has(node)) return
     this.#paused.set(node, node.pause())
-    this.#record(node, `${node.name} is paused`)
+    this.#record(node, `${node.name} is paused`, (from) => from === node.name)
   }
 
   resume(node: SimNode): void {
@@ -83,10 +84,10 @@ export class Outages {
     this.#down.add(node)
   }
 
-  #record(node: SimNode, label: string): void {
+  #record(node: SimNode, label: string, hinders?: Hinders): void {
     this.#recordEnd(node)
     this.#simulation.wipedByProgram.noteFault()
-    this.#recorded.set(node, this.#simulation.recordFault(label, [node.name]))
+    this.#recorded.set(node, this.#simulation.recordFault(label, [node.name], hinders))
   }
 
   #recordEnd(node: SimNode): void {

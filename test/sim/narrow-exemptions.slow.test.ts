@@ -4,18 +4,23 @@ import { describe, expect, it, vi } from 'vitest'
 import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
+import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
+import { Bounds } from '../../sim/checkers/traffic/bounds.ts'
 import { Progress } from '../../sim/checkers/traffic/progress.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
 import { mayRefuseKey } from '../../sim/oracle/clock-refusals.ts'
-import { counterOf } from '../../sim/oracle/exemptions.ts'
+import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
 import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
 import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
+import type { Plan, Step } from '../../sim/plan/plan.ts'
+import { runPlan } from '../../sim/run/run.ts'
 import type { Simulation } from '../../sim/run/simulation.ts'
+import { planWith } from '../../sim/scenarios/scenario.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import { type Entry, liveEntry } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
@@ -29,6 +34,82 @@ function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
   const time = hlcFromUnixMs(scene.unixMs + aheadMs)
   return liveEntry('k', time, replicaOf(scene, name).origin, Uint8Array.of(1), 0)
 }
+
+/** Runs a plan that must pass, with a seed that includes the long idle phase. */
+function needs(exemption: Exemption, plan: Pick<Plan, 'nodes' | 'lengthMs' | 'steps'>): boolean {
+  const { violation, counts } = runPlan(planWith({ seed: 3, clients: 0, ...plan }))
+  expect(violation?.message).toBeUndefined()
+  return counts[counterOf(exemption)] === 1
+}
+
+it.each([
+  [true, ['n2', 'n3']],
+  [false, ['n3']],
+])('I14: idle voters keep asking each other (%s) after losing the disks of %j', (isAsking, lost) => {
+  const steps: Step[] = [
+    { kind: 'voters', atMs: 1_500, forMs: 1_000, nodes: ['n1', 'n2', 'n3'] },
+    ...lost.map((node): Step => ({ kind: 'emptyDisk', atMs: 4_000, forMs: 200, node })),
+  ]
+  expect(needs('voterAwaitsLostMajority', { nodes: 3, lengthMs: 5_000, steps })).toBe(isAsking)
+})
+
+it('I45: agreed calls pause after a voter has restarted with a clock far ahead', () => {
+  const steps: Step[] = [
+    { kind: 'voters', atMs: 1_500, forMs: 1_000, nodes: ['n1'] },
+    { kind: 'clockJump', atMs: 3_000, forMs: 4_000, node: 'n1', offMs: 600_000, isBelieved: true },
+    { kind: 'crash', atMs: 5_000, forMs: 200, node: 'n1', isSilent: false },
+    { kind: 'resetClock', atMs: 8_000, forMs: 0, node: 'n1' },
+  ]
+  expect(needs('agreedPauseAfterClockAhead', { nodes: 3, lengthMs: 9_000, steps })).toBe(true)
+})
+
+describe('I11: n1 declares n2 dead while a program disturbs a node', () => {
+  function declare(disturbed: string): void {
+    const scene = sceneAt(MET_MS)
+    const checker = new FailureDetection(scene)
+    checker.sample()
+    scene.world.run(16_000)
+    scene.recordFault('a stall', [disturbed], (from) => from === disturbed)
+    const node = scene.node('n1')
+    const now = node.now()
+    const { members, failureDetector } = replicaOf(scene, 'n1')
+    members.setStatus(members.get('n2') ?? expect.unreachable(), 'dead', '', now.monoMs)
+    failureDetector.counters.membersDied++
+    checker.stepped(node, now, { kind: 'tick' })
+  }
+
+  it('is excused if that node is n2', () => {
+    expect(() => declare('n2')).not.toThrow()
+  })
+
+  it('is not excused if it is a third one', () => {
+    expect(() => declare('n3')).toThrow(/but both ran undisturbed/)
+  })
+})
+
+describe('I13: a log far above its limit', () => {
+  function sampleUntil(untilMs: number, fault: 'full' | 'damaged'): void {
+    const fullDisk = { kind: 'fullDisk', atMs: 2_000, forMs: 1_000, node: 'n1', leftBytes: 1_000 } as const
+    const scene = sceneAt(MET_MS, { nodes: 1, steps: fault === 'full' ? [fullDisk] : [] })
+    const checker = new Bounds(scene)
+    const { disk } = scene.node('n1')
+    disk.isDamaged = fault === 'damaged'
+    for (let atMs = MET_MS; atMs <= untilMs; atMs += 1_000) {
+      scene.world.run(atMs)
+      const size = vi.spyOn(disk, 'usedBytes', 'get').mockReturnValue(1_000_000)
+      checker.sample()
+      size.mockRestore()
+    }
+  }
+
+  it('is excused until an idle node has retried its checkpoint', () => {
+    expect(() => sampleUntil(MET_MS + 22_000, 'full')).not.toThrow()
+  })
+
+  it('is not excused by damage that has left no quarantined files', () => {
+    expect(() => sampleUntil(MET_MS, 'damaged')).toThrow(/the log of n1 takes/)
+  })
+})
 
 describe('I9: a write below a version that was too far ahead for its node', () => {
   function write(meanwhile: 'nothing' | 'followed' | 'crashed', caller = 'c1'): void {

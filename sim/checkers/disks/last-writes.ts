@@ -2,8 +2,8 @@
  * I26: a clean shutdown never takes the last copy of a write with it. This covers the node's own acknowledged writes,
  * and those that it has from nodes that shut down before it. While a node that stays can be reached, a copy on another
  * stopping node counts only if it was there when that shutdown began, since that node is then checked for it in turn.
- * A node may stop waiting only if it has no live peer, or after its timeout if a fault may have delayed it or
- * each of the nodes that stay.
+ * A node may stop waiting only if it has no live peer, or after its timeout if a fault or a line may have delayed it
+ * or each of the nodes that stay.
  */
 
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
@@ -14,6 +14,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
+import { isLineTooSlow } from '../../oracle/line-delays.ts'
 import { concernsPair, faultsOf, isActiveBetween } from '../../oracle/planned-faults.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
@@ -23,6 +24,8 @@ import { isOperation, type Plan } from '../../plan/plan.ts'
 const CRASH_NOTICED_MS = 10_000
 /** Within this time after a fault or a start, two nodes have a link and each other's writes. */
 const RECOVERED_MS = 12_000
+/** Any line that is not too slow carries this within a second. */
+const LIGHT_LOAD_BYTES = 4_000
 /** These only start and stop nodes, which the checker sees for itself. */
 const DEPLOYS: ReadonlySet<string> = new Set(['join', 'remove', 'rollingRestart'])
 
@@ -34,6 +37,8 @@ interface Stop {
   readonly atMs: number
   /** The node's version vector at that time. */
   readonly seen: Seen
+  /** For each peer that was linked at that time, the bytes that the two had exchanged. */
+  readonly sentBytes: ReadonlyMap<string, number>
   /** The node has relied on others to keep these writes, so they must not rely on it. */
   hasHandedOver: boolean
 }
@@ -61,7 +66,10 @@ export class LastWrites extends SceneChecker implements Checker {
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     const { name } = node
     if (input.kind === 'handOver') {
-      this.#stops.set(name, { op: input.op, atMs: now.monoMs, seen: this.#seenBy(name), hasHandedOver: false })
+      const peers = [...(node.host?.replica.linked ?? [])]
+      const sentBytes = new Map(peers.map((peer) => [peer, this.scene.network.loadBetween(name, peer).sentBytes]))
+      const seen = this.#seenBy(name)
+      this.#stops.set(name, { op: input.op, atMs: now.monoMs, seen, sentBytes, hasHandedOver: false })
       this.#authors.add(name)
     }
     const stop = this.#stops.get(name)
@@ -81,7 +89,7 @@ export class LastWrites extends SceneChecker implements Checker {
     const successors = this.#successorsOf(node)
     const hasSuccessor = successors.length > 0
     const hasPeer = hasSuccessor || node.host?.members().some(({ linked, status }) => linked && status === 'alive')
-    const mayTimeOut = isTimeUp && successors.every((other) => this.#mayBeDelayed(node, other))
+    const mayTimeOut = isTimeUp && successors.every((other) => this.#mayBeDelayed(node, other, stop))
     const vectors = new Map<string, Seen>()
     const keeps = (name: string, write: Entry): boolean => {
       const other = this.#stops.get(name)
@@ -108,18 +116,32 @@ export class LastWrites extends SceneChecker implements Checker {
   }
 
   /** Whether something may have kept `other` from confirming the writes of a shutdown that has just timed out. */
-  #mayBeDelayed(node: SimNode, other: SimNode): boolean {
+  #mayBeDelayed(node: SimNode, other: SimNode, stop: Stop): boolean {
     if (this.#hasOnlyTurnover) return false
-    const { network, plan, programFaults, world } = this.scene
+    const { network, programFaults, world } = this.scene
     const sinceMs = world.nowMs - SHUTDOWN_MS_MAX - RECOVERED_MS
-    const isHindered = ({ name, host, startedMs }: SimNode): boolean => {
+    const isHindered = ({ host, startedMs }: SimNode): boolean => {
       const hasRoom = host?.isReplicating === true && !host.replica.memory.lacksRoomToCatchUp
-      return !hasRoom || startedMs >= sinceMs || siteOf(plan.sites, name) !== undefined
+      return !hasRoom || startedMs >= sinceMs
     }
     if ([node, other].some(isHindered) || network.isShut(node.name, other.name)) return true
-    if (programFaults.lastMs !== undefined && programFaults.lastMs >= sinceMs) return true
+    if (this.#mayLineDelay(node.name, other.name, stop)) return true
+    const programMs = programFaults.lastMsBetween(node.name, other.name)
+    if (programMs !== undefined && programMs >= sinceMs) return true
     const recent = this.#faults.filter((fault) => isActiveBetween(fault, sinceMs, world.nowMs))
     return recent.some((fault) => concernsPair(fault, node.name, other.name))
+  }
+
+  /** Whether a site's line between the two has had no link, is too slow, or was busy during the shutdown. */
+  #mayLineDelay(name: string, peer: string, stop: Stop): boolean {
+    const { network, plan } = this.scene
+    const site = siteOf(plan.sites, peer)
+    const crossesLine = site !== siteOf(plan.sites, name)
+    const formerBytes = stop.sentBytes.get(peer)
+    if (formerBytes === undefined) return crossesLine || site?.dialOnly === true
+    if (!crossesLine) return false
+    const { sentBytes, queuedBytes } = network.loadBetween(name, peer)
+    return sentBytes - formerBytes + queuedBytes > LIGHT_LOAD_BYTES || isLineTooSlow(this.scene, [name, peer])
   }
 
   /** A link is not required, since the node can dial. No peer answers a node that has left, which I21 checks. */

@@ -3,7 +3,7 @@
  * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
  * and a partition does not disturb the nodes within one of its sides. Other disturbances are the faults of a program,
  * lines that are too slow for probes, and lines that a user's program saturates. Two nodes of a mesh that keep
- * their link must not declare each other dead because of a planned fault or a slow line of other nodes.
+ * their link must not declare each other dead because of a fault or a slow line of other nodes.
  *
  * A node that only a slow dial reaches is reachable, so neither a node nor a client may give up such a dial.
  */
@@ -138,7 +138,8 @@ export class FailureDetection extends SceneChecker implements Checker {
     const linkedMs = this.#linkedMs.get(`${node.name} ${name}`)
     if (linkedMs === undefined || isLineTooSlow(this.scene, [node.name, name])) return 0
     const own = this.#disturbances.filter((fault) => fault.atMs <= world.nowMs && concernsPair(fault, node.name, name))
-    const lastMs = Math.max(linkedMs, programFaults.lastMs ?? 0, ...own.map(({ atMs, forMs }) => atMs + forMs))
+    const programMs = programFaults.lastMsBetween(node.name, name) ?? 0
+    const lastMs = Math.max(linkedMs, programMs, ...own.map(({ atMs, forMs }) => atMs + forMs))
     return Math.round(Math.min(this.#msInState(node.name), this.#msInState(name), world.nowMs - lastMs))
   }
 

@@ -1,7 +1,8 @@
 /**
  * I45: once the faults have stopped, the cluster needs no operator. The members are exactly those that the manual
  * promises, and each node serves one call of every kind. For most runs, these calls are the first use of some feature.
- * In some runs one member then stays away, and the others must serve every call that does not need it.
+ * In some runs one member then stays away, and the others must serve every call that does not need it. A member
+ * behind a line that is too slow counts as such a member.
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
@@ -10,8 +11,9 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { isShop } from '../../network/sites.ts'
 import { serving } from '../../oracle/checker.ts'
-import { mayRefuseKey } from '../../oracle/clock-refusals.ts'
-import { isLineTooSlow } from '../../oracle/line-delays.ts'
+import { isFarAhead, mayRefuseKey, RIGHT_MS } from '../../oracle/clock-refusals.ts'
+import { fastNodesOf } from '../../oracle/line-delays.ts'
+import { faultsOf } from '../../oracle/planned-faults.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { calmStalenessMsMax } from '../replicas/staleness.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
@@ -37,14 +39,20 @@ export class Recovery extends SceneChecker {
   readonly rule =
     'after the last fault, and without an operator, the members are right and each node serves every kind of call that needs no absent member'
   #restarted: SimNode | undefined
-  #absent: SimNode | undefined;
+  #absent: SimNode | undefined
+  /** When the nodes outside the plan's core were last cut off. */
+  #cutMs = 0
+
+  sample(): void {
+    if (this.scene.phase === 'core') this.#cutMs = this.scene.world.nowMs
+  }
 
   *probe(): Generator<number, void> {
-    if (isLineTooSlow(this.scene)) return
+    if (this.#present.length < this.scene.nodes.length) return yield* this.#probeFastNodes()
     yield* this.#until(() => this.#wrongMembership() ?? this.#wrongStaleness())
     const rng = this.scene.world.rng('last calls')
     const { nodes } = this.scene
-    const calls = LAST_CALLS.filter(({ needs }) => needs !== 'voters' || !this.scene.mayVotersBeStuck)
+    const calls = this.#possibleCalls
     const isTouchFirst = rng() < 0.5
     const ending = rng()
     const absent = anyOf(rng, this.#dispensable)
@@ -70,6 +78,17 @@ export class Recovery extends SceneChecker {
     yield* this.#serve(plainCalls.filter((call) => !writes.includes(call)))
   }
 
+  /** The staleness, a shutdown and a restart involve every member, so they are not checked. */
+  *#probeFastNodes(): Generator<number, void> {
+    yield* this.#until(() => this.#wrongMembership())
+    const calls = this.#possibleCalls.filter((call) => call.needs === undefined || this.#hasQuorumFor(call))
+    yield* this.#serve(calls)
+  }
+
+  get #possibleCalls(): readonly LastCall[] {
+    return LAST_CALLS.filter(({ needs }) => needs !== 'voters' || !this.scene.mayVotersBeStuck)
+  }
+
   /** Without their only hub, shops are partitioned from each other. */
   get #dispensable(): readonly SimNode[] {
     const { nodes, plan } = this.scene
@@ -78,7 +97,7 @@ export class Recovery extends SceneChecker {
   }
 
   get #present(): readonly SimNode[] {
-    return this.scene.nodes.filter((node) => node !== this.#absent)
+    return fastNodesOf(this.scene).filter((node) => node !== this.#absent)
   }
 
   get #callers(): readonly SimNode[] {
@@ -145,21 +164,27 @@ export class Recovery extends SceneChecker {
   /** Runs these calls concurrently, and skips absent nodes. */
   *#serveConcurrently(calls: readonly LastCall[]): Generator<number, void> {
     const { world } = this.scene
-    const pending = new Set<string>()
+    const beganMs = world.nowMs
+    const untilMs = beganMs + 2 * CALL_MS
+    /** Description of a call → whether it may still be waiting for the end of a pause. */
+    const pending = new Map<string, () => boolean>()
     const failures: string[] = []
     const absence = this.#absent === undefined ? '' : ` without ${this.#absent.name}`
     for (const node of this.#callers) {
       for (const call of calls) {
         const what = `${call.name} on ${node.name}${absence}`
-        pending.add(what)
+        pending.set(what, () => world.nowMs < untilMs + PAUSE_MS && this.#mayPause(call, node, beganMs))
         this.#make(call, node, `last/${what}.`, (failure) => {
           if (pending.delete(what) && failure !== undefined) failures.push(`${what} fails: ${failure}`)
         })
       }
     }
-    const untilMs = world.nowMs + 2 * CALL_MS + (this.scene.wasAnyClockFarAhead ? PAUSE_MS : 0)
-    while (pending.size > 0 && failures.length === 0 && world.nowMs < untilMs) yield world.nowMs + POLL_MS
-    const [failure] = [...failures, ...[...pending].map((what) => `${what} gets no answer`)]
+    while (pending.size > 0 && failures.length === 0) {
+      yield world.nowMs + POLL_MS
+      if (world.nowMs < untilMs) continue
+      for (const [what, isPaused] of pending) if (!isPaused()) failures.push(`${what} gets no answer`)
+    }
+    const [failure] = failures
     if (failure !== undefined) throw this.broken(failure)
   }
 
@@ -197,15 +222,38 @@ export class Recovery extends SceneChecker {
       done('a node does not run')
       return
     }
+    const beganMs = world.nowMs
     const retry = (): void => world.schedule(RETRY_MS, () => this.#make(call, node, key, done))
     const end = (failure?: HearsayError | string): void => {
       if (typeof failure !== 'object') done(failure)
       // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
       else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry()
-      else if (failure.code === 'ERR_NO_MAJORITY' && this.scene.wasAnyClockFarAhead) retry()
+      else if (failure.code === 'ERR_NO_MAJORITY' && this.#mayPause(call, node, beganMs)) retry()
       else done(this.#isExcused(failure, node, key) ? undefined : `${failure.code}, ${failure.message}`)
     }
     call.make(node.host, key, end, peer)
+  }
+
+  /**
+   * Whether a call that began at this time may have met the timestamp ranges of a clock that was far ahead. A voter
+   * shortens them only when it reaches the others, so the pause counts from the last fault.
+   */
+  #mayPause({ needs }: LastCall, caller: SimNode, beganMs: number): boolean {
+    const { ledger, machines, nodes, wasAnyClockFarAhead } = this.scene
+    if (needs !== 'voters' || !wasAnyClockFarAhead) return false
+    const slowestMs = Math.min(...nodes.map(({ clock }) => clock.offMs))
+    const isRecent = beganMs < this.#lastFaultMs + PAUSE_MS
+    const isInvolved = ({ name, host }: SimNode): boolean =>
+      name === caller.name || ledger.voters.has(name) || host?.replica.voting.isVoter(name) === true
+    const isAffected = (node: SimNode): boolean =>
+      (isRecent && node.clock.aheadMostMs - slowestMs > RIGHT_MS) || isFarAhead(this.scene, node.readMs() - slowestMs)
+    return this.isExempt('agreedPauseAfterClockAhead', machines.filter(isInvolved).some(isAffected))
+  }
+
+  get #lastFaultMs(): number {
+    const { nodes, plan, programFaults } = this.scene
+    const endsMs = faultsOf(plan).map(({ atMs, forMs }) => Math.min(atMs + forMs, plan.lengthMs))
+    return Math.max(this.#cutMs, programFaults.lastMs ?? 0, ...endsMs, ...nodes.map(({ startedMs }) => startedMs))
   }
 
   #isExcused({ code }: HearsayError, node: SimNode, key: string): boolean {
@@ -223,8 +271,8 @@ export class Recovery extends SceneChecker {
 
   /** Each node that a plan removes has left, has stopped cleanly without a disk, or was forgotten by an operator. */
   #wrongMembership(): string | undefined {
-    const running = [...serving(this.scene.nodes)]
-    const expected = new Set([...running.map(({ node }) => node.name), this.#absent?.name])
+    const running = [...serving(fastNodesOf(this.scene))]
+    const expected = new Set([...Array.from(serving(this.scene.nodes), ({ node }) => node.name), this.#absent?.name])
     for (const { node, replica } of running) {
       for (const { node: other, replica: peer } of running) {
         const member = replica.members.get(other.name)

@@ -8,7 +8,7 @@ import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { isShop } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
-import { isLineTooSlow, linkDelayMsMax } from '../../oracle/line-delays.ts'
+import { fastNodesOf, linkDelayMsMax, withLinesOf } from '../../oracle/line-delays.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 const POLL_MS = 100
@@ -40,12 +40,15 @@ export class Relays extends SceneChecker implements Checker {
 
   *probe(): Generator<number, void> {
     const { nodes, plan, world } = this.scene
-    const shops = nodes.filter(({ name }) => isShop(plan.sites, name))
-    if (shops.length === 0 || isLineTooSlow(this.scene)) return
+    const fast = fastNodesOf(this.scene)
+    const shops = fast.filter(({ name }) => isShop(plan.sites, name))
+    if (shops.length === 0) return
     yield world.nowMs + SETTLE_MS
-    for (const untilMs = world.nowMs + WATCH_MS; world.nowMs < untilMs; yield world.nowMs + POLL_MS)
+    // The staleness covers all members, including those behind a slow line.
+    const watchMs = fast.length === nodes.length ? WATCH_MS : 0
+    for (const untilMs = world.nowMs + watchMs; world.nowMs < untilMs; yield world.nowMs + POLL_MS)
       this.#checkStaleness(shops)
-    for (const shop of shops.slice(-2)) yield* this.#checkSpread(shop)
+    for (const shop of shops.slice(-2)) yield* this.#checkSpread(shop, fast)
   }
 
   #checkStaleness(shops: readonly SimNode[]): void {
@@ -58,8 +61,8 @@ export class Relays extends SceneChecker implements Checker {
     }
   }
 
-  *#checkSpread({ name, host }: SimNode): Generator<number, void> {
-    const { nodes, world } = this.scene
+  *#checkSpread({ name, host }: SimNode, nodes: readonly SimNode[]): Generator<number, void> {
+    const { plan, world } = this.scene
     // The tree of a large cluster has longer paths.
     if (host === undefined || !host.replica.membership.topology.isMesh) return
     const key = `relayed/${name}`
@@ -67,7 +70,8 @@ export class Relays extends SceneChecker implements Checker {
     host.write([{ kind: 'put', key, value: Buffer.from(name) }], (error) => {
       failure = error
     })
-    const withinMs = 2 * linkDelayMsMax(this.scene.plan, AHEAD_BYTES) + SPREAD_MARGIN_MS
+    const names = nodes.map((node) => node.name)
+    const withinMs = 2 * linkDelayMsMax(withLinesOf(plan, names), AHEAD_BYTES) + SPREAD_MARGIN_MS
     yield world.nowMs + withinMs
     // I45 judges whether a node may refuse the write.
     if (failure !== undefined) return

@@ -26,6 +26,7 @@ interface OpenCommand {
 export class VoterLists extends SceneChecker implements Checker {
   readonly id = 'I35'
   readonly rule = 'automatic voters follow the membership, and voters that an operator has named stay'
+  readonly needsWholeCluster = true
   readonly handles: Handles = {
     inputs: ['nameVoters', 'autoVoters', 'replaceVoter'],
     effects: ['election', 'done', 'refuse'],

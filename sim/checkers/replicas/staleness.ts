@@ -37,6 +37,7 @@ export class Staleness extends SceneChecker implements Checker {
   readonly id = 'I37'
   readonly rule =
     'a node has every write that a member accepted longer ago than the staleness that it reports, and that staleness is small once all faults are over'
+  readonly needsWholeCluster = true
   readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp'], effects: ['write', 'gossip', 'forgottenRuns'] }
   readonly #delays = new HeartbeatDelays()
   readonly #departed = new DepartedWrites()

@@ -28,6 +28,7 @@ export class KeyHistory extends SceneChecker implements Checker {
   readonly id = 'I49'
   readonly rule =
     'each surviving put or delete under the history prefixes has exactly one revision, with its old and new value, unless a gap is reported'
+  readonly needsWholeCluster = true
   readonly handles: Handles = { effects: this.scene.plan.history === undefined ? [] : ['notify'] }
   readonly #overwrites = new Overwrites(this.scene.ledger)
   readonly #writes: Write[] = []

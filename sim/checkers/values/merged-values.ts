@@ -34,6 +34,7 @@ export class MergedValues extends SceneChecker implements Checker {
   readonly id = 'I30'
   readonly rule =
     'a merged value is the sum of all increments that no reset had seen, and keeps each element that no removal had seen'
+  readonly needsWholeCluster = true
   readonly handles: Handles = { inputs: ['write', 'tick'] }
   readonly #agreedExpiry = new AgreedExpiry(this.scene)
   readonly #deletedCounts = new DeletedCounts(this.scene)

@@ -66,6 +66,11 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
     sites: [{ nodes: ['n1'], delayMs: 50 }, ...shops({ delayMs: 50 })],
     workload: async () => {},
   },
+  'has a voter behind a slow line': {
+    likeLocal: true,
+    sites: [{ nodes: ['n1'], delayMs: 600 }],
+    workload: async () => {},
+  },
   'ends with a lease': {
     likeLocal: true,
     workload: async (cluster) => void (await cluster.connect().acquire('scheduler')),

@@ -1,12 +1,14 @@
 /** What the checkers excuse in a user's program is excused nowhere else, and the verdict admits skipped checks. */
 
-import { afterEach, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FailureDetection } from '../../../sim/checkers/members/failure-detection.ts'
-import { killNode } from '../../../sim/index.ts'
+import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
+import { killNode, type SimulatedCluster, simulate } from '../../../sim/index.ts'
 import { Network } from '../../../sim/network/network.ts'
 import { WipedVoters } from '../../../sim/oracle/wiped-voters.ts'
 import { Simulation } from '../../../sim/run/simulation.ts'
 import { planWith } from '../../../sim/scenarios/scenario.ts'
+import { Effects } from '../../../src/core/state/effects.ts'
 import { holds } from './simulate-setup.ts'
 
 afterEach(() => vi.restoreAllMocks())
@@ -38,4 +40,67 @@ it('says that the final checks were skipped after the only hub was removed', asy
   expect(result.agreedAfterMs).toBeNaN()
   expect(result.trace()).toMatch(/^Final checks skipped; no violation until/m)
   expect(result.report()).toContain('<title>seed 1: final checks skipped')
+})
+
+/** From now on, nodes do not send these kinds of messages. No checker knows of this fault. */
+function dropMessages(kinds: readonly string[]): void {
+  const { send } = Effects.prototype
+  vi.spyOn(Effects.prototype, 'send').mockImplementation(function (this: Effects, ...message) {
+    if (!kinds.includes(message[1].kind)) send.apply(this, message)
+  })
+}
+
+describe('after the only hub was removed', () => {
+  async function brokenBy(fault: (cluster: SimulatedCluster) => Promise<unknown>): Promise<string | undefined> {
+    const { violation } = await simulate({
+      seconds: 0,
+      likeLocal: true,
+      sites: [{ nodes: ['n2', 'n3'], isUnreachable: true }],
+      async workload(cluster) {
+        await fault(cluster)
+        killNode(cluster, 'n1')
+      },
+    })
+    return violation?.id
+  }
+
+  it('the linked nodes of a site must still agree', async () => {
+    const id = await brokenBy((cluster) => {
+      dropMessages(['push', 'pull', 'digest'])
+      return cluster.connect('n2').put('k', 1)
+    })
+    expect(id).toBe('I3')
+  })
+
+  it('the agreed calls must still be linearizable', async () => {
+    const { registerCalls } = AgreedHistory.prototype
+    // Without the put, the read has returned a value that nobody wrote.
+    vi.spyOn(AgreedHistory.prototype, 'registerCalls').mockImplementation(function (this: AgreedHistory, clock) {
+      return registerCalls.call(this, clock).slice(1)
+    })
+    const id = await brokenBy(async (cluster) => {
+      const kv = cluster.connect('n2')
+      await kv.put('agreed/k', 1, { agree: true })
+      await kv.get('agreed/k', { agree: true })
+    })
+    expect(id).toBe('I32')
+  })
+})
+
+it.each([
+  [false, ['n3']],
+  [true, ['n2', 'n3']],
+])('excuses (%s) that n1 hands nothing over to n2 while its links to %j stall', async (isExcused, peers) => {
+  const { error } = await simulate({
+    seconds: 0,
+    async workload(cluster) {
+      await cluster.sleep(16_000)
+      for (const peer of peers) cluster.hold('n1', peer)
+      dropMessages(['push', 'piece'])
+      await cluster.connect('n1').put('k', 1)
+      await cluster.stop('n1')
+      vi.restoreAllMocks()
+    },
+  })
+  expect(error?.message).toEqual(isExcused ? undefined : expect.stringMatching(/n1 stops, but no node that stays/))
 })
