@@ -91,7 +91,7 @@ it.each([
   [false, ['n3']],
   [true, ['n2', 'n3']],
 ])('excuses (%s) that n1 hands nothing over to n2 while its links to %j stall', async (isExcused, peers) => {
-  const { error } = await simulate({
+  const { violation } = await simulate({
     seconds: 0,
     async workload(cluster) {
       await cluster.sleep(16_000)
@@ -102,5 +102,5 @@ it.each([
       vi.restoreAllMocks()
     },
   })
-  expect(error?.message).toEqual(isExcused ? undefined : expect.stringMatching(/n1 stops, but no node that stays/))
+  expect(violation?.message).toEqual(isExcused ? undefined : expect.stringMatching(/n1 stops, but no node that stays/))
 })
