@@ -15,6 +15,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { DepartedWrites } from '../../oracle/departed-writes.ts'
 import { HeartbeatDelays } from '../../oracle/heartbeat-delays.ts'
+import { isLineTooSlow, linkDelayMsMax } from '../../oracle/line-delays.ts'
 import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
@@ -175,7 +176,9 @@ export class Staleness extends SceneChecker implements Checker {
   }
 
   #checkCalm(node: SimNode, stalenessMs: number | undefined): void {
-    const limitMs = calmStalenessMsMax(this.scene.nodes.length)
+    // The delay of a line is no fault that ends, and a heartbeat crosses two links from one shop to another.
+    const linesMs = isLineTooSlow(this.scene) ? 2 * linkDelayMsMax(this.scene.plan, 0) : 0
+    const limitMs = calmStalenessMsMax(this.scene.nodes.length) + linesMs
     if (stalenessMs !== undefined && stalenessMs <= limitMs) this.#awaited.delete(node)
     else if (this.scene.world.nowMs - this.#finishedMs > CALM_WITHIN_MS)
       throw this.broken(`all faults are over, but ${node.name} still reports a staleness of ${stalenessMs} ms`)

@@ -71,6 +71,7 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
     sites: [{ nodes: ['n1'], delayMs: 600 }],
     workload: async () => {},
   },
+  'has shops behind lines with a delay of seconds': { sites: shops({ delayMs: 2_000 }), workload: async () => {} },
   'ends with a lease': {
     likeLocal: true,
     workload: async (cluster) => void (await cluster.connect().acquire('scheduler')),
