@@ -1,4 +1,4 @@
-/** The first example of the README prints what the README shows, while its commands are typed at the prompt of the demo. */
+/** The client example of the README prints what the README shows, while its commands are typed at the prompt of the demo. */
 
 import { expect, it } from 'vitest'
 import { freePorts } from '../scripts/support/free-ports.ts'
@@ -10,7 +10,7 @@ import { spawnHearsay, spawnProgram } from './support/programs.ts'
 
 const STOP_WAIT_MS = 15_000
 
-it('the first example of the README follows a flag through a partition', async () => {
+it('the client example of the README follows a flag through a partition', async () => {
   const [example = ''] = README.blocks('javascript')
   const [session = ''] = README.blocks('text')
   const [, ...rows] = session.trimEnd().split('\n')
