@@ -24,20 +24,14 @@ const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline
  * `require` of built-in modules to an ES module, and Next.js replaces its optional native addons with empty objects.
  */
 const PACKAGES_BUT_WS = /^(?!ws$)[@\w][\w/-]*$/
-const BUILTIN_PREFIX = '\0builtin:'
 
-/** Turns each `require` of a built-in module into an import. */
-function importBuiltins(): Plugin {
-  return {
-    ...patch({
-      name: 'import-builtins',
-      find: /require\('(?:node:)?(\w+)'\)/g,
-      replace: (call, name) => (isBuiltin(name) ? `require(${JSON.stringify(BUILTIN_PREFIX + name)}).default` : call),
-    }),
-    resolveId: (source) => (source.startsWith(BUILTIN_PREFIX) ? source : null),
-    load: (id) =>
-      id.startsWith(BUILTIN_PREFIX) ? `export { default } from 'node:${id.slice(BUILTIN_PREFIX.length)}'` : null,
-  }
+/** Replaces each `require` of a built-in module. An import would be slower: see `src/transport/node-http.ts`. */
+function builtinsWithoutRequire(): Plugin {
+  return patch({
+    name: 'builtins-without-require',
+    find: /require\('(?:node:)?(\w+)'\)/g,
+    replace: (call, name) => (isBuiltin(name) ? `process.getBuiltinModule('node:${name}')` : call),
+  })
 }
 
 function withoutWsAddons(): Plugin[] {
@@ -141,7 +135,7 @@ async function bundleLibrary(root: string): Promise<void> {
     plugins: [
       ...withoutWsAddons(),
       wordMasksInWs(join(root, 'src/transport/word-mask.ts')),
-      importBuiltins(),
+      builtinsWithoutRequire(),
       realTicksInWs(join(root, 'src/platform/real-timers.ts')),
       // An old Node.js would refuse the import of `crc32` before the check runs.
       substitute(

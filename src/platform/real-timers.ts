@@ -7,7 +7,6 @@
  */
 
 import { performance as loadedPerformance } from 'node:perf_hooks'
-import process from 'node:process'
 import timers from 'node:timers'
 import { scheduler } from 'node:timers/promises'
 

@@ -5,7 +5,6 @@
  */
 
 import { connect as connectTcp, type Socket, type TcpNetConnectOpts } from 'node:net'
-import { versions } from 'node:process'
 import { connect as connectTls, getCiphers } from 'node:tls'
 import type { ClientOptions } from 'ws'
 import type { Secret, Secrets } from '../access/secret.ts'
@@ -17,7 +16,7 @@ import type { DialDeadline } from './dial-deadline.ts'
 export const KEYED_SUITE = 'ECDHE-PSK-CHACHA20-POLY1305'
 /** Deno lacks all suites with a pre-shared key. */
 export const HAS_KEYED_LINKS: boolean = getCiphers().includes(KEYED_SUITE.toLowerCase())
-export const NO_KEYED_LINKS: string = `${'deno' in versions ? 'Deno' : 'This build of Node.js'} cannot authenticate with a secret on ws:// links (TLS-PSK).`
+export const NO_KEYED_LINKS: string = `${'deno' in process.versions ? 'Deno' : 'This build of Node.js'} cannot authenticate with a secret on ws:// links (TLS-PSK).`
 const USE_TOKEN = 'Pass `token`, which `hearsay token` makes, in place of `secret`'
 
 type Connect = NonNullable<ClientOptions['createConnection']>

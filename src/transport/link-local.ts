@@ -5,7 +5,6 @@
 
 import type { LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { platform } from 'node:process'
 import { zoneOf } from '../access/host-name.ts'
 import { nextTick } from '../platform/real-timers.ts'
 
@@ -20,7 +19,7 @@ export function zonedHost(
   if (!LINK_LOCAL.test(hostname)) return undefined
   const zone = zoneOf(address)
   const ownZones = Object.entries(interfaces()).flatMap(([name, all = []]) =>
-    all.filter(({ scopeid }) => scopeid).map(({ scopeid }) => (platform === 'win32' ? String(scopeid) : name)),
+    all.filter(({ scopeid }) => scopeid).map(({ scopeid }) => (process.platform === 'win32' ? String(scopeid) : name)),
   )
   const zones = [...new Set(ownZones)].filter((own) => own === (zone ?? own))
   if (zones.length === 0) throw new Error(`this machine has no interface ${zone ?? 'at all'} with a link-local address`)

@@ -5,9 +5,8 @@
  */
 
 import { constants } from 'node:crypto'
-import { Server as HttpServer } from 'node:http'
+import { http } from './node-http.ts'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
-import { versions } from 'node:process'
 import { createServer, DEFAULT_CIPHERS, type TLSSocket, type Server as TlsServer } from 'node:tls'
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { Access, Secrets } from '../access/secret.ts'
@@ -58,7 +57,7 @@ export class TlsPort {
     if (!HAS_KEYED_LINKS && options.secrets().all.length > 0)
       logger.error({}, `${NO_KEYED_LINKS} This node accepts clients with a token, but no connections from other nodes`)
     // In Bun, the connections of an HTTP server cannot be intercepted, but it accepts connections from another server.
-    this.listener = 'bun' in versions && server instanceof HttpServer ? createTcpServer() : server
+    this.listener = 'bun' in process.versions && server instanceof http.Server ? createTcpServer() : server
     this.listener.removeAllListeners('connection')
     this.listener.on('connection', (socket: Socket) => this.#accept(socket))
   }
