@@ -3,13 +3,14 @@
  * faster without one.
  */
 
-import { shortText, unitsFor } from '../../model/key.ts'
+import { shortText, unitAt, unitsFor } from '../../model/key.ts'
 
 /** Encodes a well-formed key, using at most three bytes per UTF-16 unit. Returns the number of bytes written. */
 export function writeKey(key: string, bytes: Uint8Array, start: number): number {
+  const units = key.length
   let at = start
-  for (let i = 0; i < key.length; i++) {
-    const unit = key.charCodeAt(i)
+  for (let i = 0; i < units; i++) {
+    const unit = unitAt(key, i)
     if (unit < 0x80) {
       bytes[at++] = unit
       continue
@@ -35,10 +36,11 @@ export function writeKey(key: string, bytes: Uint8Array, start: number): number 
  * the runtime's encoder. Returns false for any other string.
  */
 export function writeShortKey(key: string, bytes: Uint8Array, start: number): boolean {
-  const extra = shortKeyLength(key) - key.length
+  const units = key.length
+  const extra = shortKeyLength(key) - units
   if (extra > 0) writeKey('\u{10ffff}', bytes, start)
-  for (let i = extra; i < key.length; i++) {
-    const unit = key.charCodeAt(i)
+  for (let i = extra; i < units; i++) {
+    const unit = unitAt(key, i)
     if (unit >= 0x80) return false
     bytes[start + extra + i] = unit
   }
@@ -93,15 +95,16 @@ function shortHiddenKey(bytes: Uint8Array, start: number, length: number): strin
 
 /** Whether these bytes are this key. */
 export function isKeyAt(bytes: Uint8Array, start: number, length: number, key: string): boolean {
-  if (length < key.length) return false
+  const units = key.length
+  if (length < units) return false
   // U+10FFFF has two units and four bytes.
-  const extra = key.charCodeAt(0) === 0xdbff && key.charCodeAt(1) === 0xdfff && isHiddenAt(bytes, start, length) ? 2 : 0
-  for (let i = extra; i < key.length; i++) {
-    const unit = key.charCodeAt(i)
+  const extra = unitAt(key, 0) === 0xdbff && unitAt(key, 1) === 0xdfff && isHiddenAt(bytes, start, length) ? 2 : 0
+  for (let i = extra; i < units; i++) {
+    const unit = unitAt(key, i)
     if (unit >= 0x80) return writeKey(key, scratch, 0) === length && isScratchAt(bytes, start, length)
     if (bytes[start + extra + i] !== unit) return false
   }
-  return length === key.length + extra
+  return length === units + extra
 }
 
 function isScratchAt(bytes: Uint8Array, start: number, length: number): boolean {
