@@ -65,7 +65,7 @@ export class KeyCensus {
     this.#groups = groups
     this.#classes = new RowClasses(2 * groups.count)
     this.#unexaminedRows = store.records.rowsEnd
-    store.observe({ rowChanged: (row, _, is) => this.#rowChanged(row, is) })
+    store.observe({ rowChanged: (row, was, is) => this.#rowChanged(row, was, is) })
   }
 
   /**
@@ -116,7 +116,10 @@ export class KeyCensus {
     return isHiddenKey(key) ? ownerOf(key) : key
   }
 
-  #rowChanged(row: number, is: RowState): void {
+  #rowChanged(row: number, was: RowState, is: RowState): void {
+    // A busy counter changes many times between two examinations, and marking it once is enough.
+    const isMarked = this.#changedRows.has(row) && this.#ports.values.families.isListed(row)
+    if (isMarked && was === 'living' && is === 'living') return
     const { records } = this.#ports.store
     const key = records.keyAt(row)
     if (isHiddenKey(key)) {

@@ -70,6 +70,7 @@ function expiring(unit: string, name: string): CommandDefinition {
  * live.
  */
 function readCondition(args: Args): (entry: LiveEntry, next: number) => boolean {
+  if (args.length === 3) return () => true
   const given = args.slice(3).map((arg) => arg.toString())
   const options = new Set(given.map((option) => option.toLowerCase()))
   const unknown = given.find((option) => !/^(nx|xx|gt|lt)$/i.test(option))

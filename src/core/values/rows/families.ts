@@ -139,6 +139,10 @@ export class Families implements RowObserver {
     return head !== NO_ROW && this.#endedRows.has(head) ? this.nextOf(head) : head
   }
 
+  isListed(row: number): boolean {
+    return this.#links.get(row) !== 0
+  }
+
   nextOf(row: number): number {
     return this.#links.get(row) - 2
   }
@@ -203,7 +207,7 @@ export class Families implements RowObserver {
   rowWillChange(row: number): void {
     if (this.#table.size === 0) return
     this.#previousExpiry = this.#records.isTouchAt(row) ? Number.NaN : this.#records.expiryAt(row)
-    if (this.#links.get(row) !== 0 || this.#objects.size === 0 || this.#table.kindOfKeyAt(row) !== 'hidden') return
+    if (this.isListed(row) || this.#objects.size === 0 || this.#table.kindOfKeyAt(row) !== 'hidden') return
     this.#previousBytes = this.#bytesAt(row)
     this.#table.selectOwnerOf(row)
     const hasMarkers = (this.#objects.get(this.#table.find())?.markers.length ?? 0) > 0
@@ -211,7 +215,7 @@ export class Families implements RowObserver {
   }
 
   rowChanged(row: number, was: RowState, is: RowState): void {
-    const isListed = this.#links.get(row) !== 0
+    const isListed = this.isListed(row)
     const kind = isListed ? 'hidden' : this.#table.kindOfKeyAt(row)
     if (kind !== 'hidden') {
       this.hasLastKeys ||= kind === 'last'
@@ -329,7 +333,7 @@ export class Families implements RowObserver {
   // The operations on a list return its new head.
 
   #without(head: number, row: number): number {
-    if (this.#links.get(row) === 0) return head
+    if (!this.isListed(row)) return head
     const after = this.nextOf(row)
     this.#unlink(row)
     if (head === row) return after
