@@ -5,7 +5,6 @@
  */
 
 import { constants } from 'node:crypto'
-import { http } from './node-http.ts'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
 import { createServer, DEFAULT_CIPHERS, type TLSSocket, type Server as TlsServer } from 'node:tls'
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
@@ -14,6 +13,7 @@ import type { Clock, Logger } from '../core/ports.ts'
 import { nextTick } from '../platform/real-timers.ts'
 import type { Certificate } from './certificate.ts'
 import { HAS_KEYED_LINKS, KEYED_SUITE, NO_KEYED_LINKS } from './keyed-dial.ts'
+import { http } from './node-http.ts'
 
 /** The secrets and the certificate. Both may change while the port is listening. */
 export interface TlsOptions extends Access {
