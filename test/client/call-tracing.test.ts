@@ -7,8 +7,10 @@ import type { TracedCall } from '../../src/client/calls/call-tracing.ts'
 import { json } from '../../src/client/codecs/codec.ts'
 import type { Elections } from '../../src/client/leases/lease.ts'
 import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS, STORE_CALLS } from '../../src/client/store/call-table.ts'
+import { SCAN_PAGE_ENTRIES } from '../../src/client/store/scan-pages.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import { storePartsOf } from '../../src/client/store/store-parts.ts'
+import type { HearsayError } from '../../src/core/errors.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { atEnd } from '../support/cleanup.ts'
 import { startClient, startNode, startVoter } from '../support/nodes.ts'
@@ -135,7 +137,7 @@ describe.each<[string, (node: HearsayNode) => Store & Elections]>([
     expect(await ended()).toEqual(ofLease.map((operation) => ({ operation, key: 'job', node: node.name })))
   })
 
-  it('shows one call for a long scan, the bulk reads of adapters, and the steps of deletePrefix', async () => {
+  it('shows one call for a scan, the bulk reads of adapters, and the steps of deletePrefix', async () => {
     const kv = open(await startNode({ secret }))
     await kv.batch(Array.from({ length: 450 }, (_, at) => ({ type: 'put', key: `k${at}`, value: at })))
     const ended = record()
@@ -145,6 +147,15 @@ describe.each<[string, (node: HearsayNode) => Store & Elections]>([
     await kv.deletePrefix('k')
     const operations = (await ended()).map(({ operation }) => operation)
     expect(operations).toEqual(['scan', 'keys', 'getMany', 'keys', 'batch', 'deletePrefix'])
+  })
+
+  it('shows one call for a scan of several pages, also if its loop ends early', async () => {
+    const kv = open(await startNode({ secret }))
+    await Promise.all(Array.from({ length: SCAN_PAGE_ENTRIES + 1 }, (_, at) => kv.put(`k${at}`, at)))
+    const ended = record()
+    await kv.scan().toArray()
+    for await (const _key of kv.keys()) break
+    expect((await ended()).map(({ operation }) => operation)).toEqual(['scan', 'keys'])
   })
 
   it('shows the error that the caller gets', async () => {
@@ -178,6 +189,17 @@ describe.each<[string, (node: HearsayNode) => Store & Elections]>([
     await expect(kv.put('k', PRIVATE)).rejects.toThrow(`${PRIVATE} is no number`)
     expect(await ended()).toMatchObject([{ error: { code: 'ERR_INVALID_VALUE' } }])
   })
+})
+
+it.each([`ws://user:${PRIVATE}@HOST`, `ws://HOST/?key=${PRIVATE}`])('does not show the address %s', async (address) => {
+  const node = await startNode({ secret })
+  const kv = startClient(address.replace('HOST', new URL(node.url).host), { secret: `not-${secret}` })
+  const ended = record()
+  const { code, maybeApplied } = await kv.get('k').then(
+    () => expect.unreachable(),
+    (error: HearsayError) => error,
+  )
+  expect(await ended()).toMatchObject([{ error: { code, maybeApplied } }])
 })
 
 it('does not show the calls that an embedded node serves over HTTP', async () => {

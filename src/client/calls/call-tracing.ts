@@ -42,6 +42,9 @@ interface TracingChannel {
   tracePromise(run: () => Promise<void>, context: object): unknown
 }
 
+/** An address with a user or a query, in which a proxy may expect a password. */
+const CONFIDENTIAL_ADDRESS = /wss?:\/\/.*[@?]/i
+
 const channel = openChannel()
 
 function openChannel(): TracingChannel | undefined {
@@ -124,7 +127,7 @@ async function publish<Result>({ target, ...call }: CallDescription, run: () => 
       result = await run()
     } catch (error) {
       failure = error
-      throw withoutValue(error)
+      throw redacted(error)
     } finally {
       context.node = nodeName() ?? context.node
     }
@@ -137,8 +140,11 @@ async function publish<Result>({ target, ...call }: CallDescription, run: () => 
   return result as Result
 }
 
-/** The reason of a codec may quote the value. */
-function withoutValue(error: unknown): unknown {
-  const isFromCodec = error instanceof HearsayError && error.code === 'ERR_INVALID_VALUE'
-  return isFromCodec ? new HearsayError(error.code, 'the codec has refused the value') : error
+/** The reason of a codec may quote the value, and that of a failed connection quotes the address. */
+function redacted(error: unknown): unknown {
+  if (!(error instanceof HearsayError)) return error
+  const { code, message, maybeApplied } = error
+  if (code === 'ERR_INVALID_VALUE') return new HearsayError(code, 'the codec has refused the value')
+  if (!CONFIDENTIAL_ADDRESS.test(message)) return error
+  return new HearsayError(code, 'the reason is omitted, because its address may contain a credential', { maybeApplied })
 }
