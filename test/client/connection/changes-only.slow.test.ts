@@ -7,6 +7,7 @@ import { json } from '../../../src/client/codecs/codec.ts'
 import type { BoundaryEvent, Store, WatchEvent } from '../../../src/client/store/store.ts'
 import type { Host } from '../../../src/host/host.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
+import { FEED_ENTRIES_MAX } from '../../../src/server/feed-queue.ts'
 import { DiskStage, put } from '../../host/disk-stage.ts'
 import { startServer } from '../../support/session-server.ts'
 
@@ -153,6 +154,39 @@ describe('a client that fails over', () => {
     moveTo(a)
     await time.advance(3_000)
     expect(events).toEqual(['ready', 'reset', 'ready'])
+  })
+
+  /** The watch waits at b for a write outside its range. `before` runs before it begins. */
+  async function waitToResume(before?: (b: Host) => void) {
+    const stage = await setUp()
+    const { time, a, b, kv, moveTo } = stage
+    a.refuse(['b'])
+    before?.(b)
+    await time.advance(10)
+    put(a, 'elsewhere', '1')
+    const events = eventsOf(kv.watch(CHANGES))
+    await time.advance(100)
+    moveTo(b)
+    await time.advance(500)
+    return { ...stage, events }
+  }
+
+  function putMany(host: Host, ttlMs?: number): void {
+    for (let at = 0; at <= FEED_ENTRIES_MAX; at++) put(host, `k/${at}`, '1', ttlMs)
+  }
+
+  it('gets a reset at once if the node would have to remember many changes of older entries', async () => {
+    const { time, events } = await waitToResume((b) => putMany(b, 800))
+    await time.advance(700)
+    expect(events).toEqual(['ready', 'reset', 'ready'])
+  })
+
+  it('resumes although many new writes arrive while it waits', async () => {
+    const { time, a, b, events } = await waitToResume()
+    putMany(b)
+    a.refuse([])
+    await time.advance(3_000)
+    expect(events.filter((event) => event.startsWith('k/'))).toHaveLength(FEED_ENTRIES_MAX + 1)
   })
 
   it('reports an expiry again if the new node may still have shown the value', async () => {
