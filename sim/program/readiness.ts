@@ -51,7 +51,7 @@ export async function untilConverged({ nodes, network, world }: Scene, timeoutMs
     const contents = nodes.filter(isRunning).map(({ name, host, isServing }) => ({
       name,
       fingerprint: isServing ? host?.replica.store.fingerprint() : undefined,
-      isSaving: host?.logPendingBytes !== 0,
+      isSaving: host?.unsavedBytes !== 0,
     }))
     if (contents.length === 0) throw new HearsayError('ERR_UNREACHABLE', 'no node is running')
     if (haveConverged(contents)) return

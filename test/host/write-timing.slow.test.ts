@@ -54,6 +54,16 @@ describe('an idle node', () => {
     expect(replicaOperations.filter((verb) => verb === 'write')).toHaveLength(2)
   })
 
+  it('reports pending bytes only for a write, not for its waiting heartbeats', async () => {
+    const { time, replica, write } = await pair({ fsyncIntervalMs: 1_500 })
+    await time.advance(IDLE_AFTER_MS)
+    expect(replica.logPendingBytes).toBeGreaterThan(0)
+    expect(replica.status().logPendingBytes).toBe(0)
+    write('k')
+    await time.advance(SOON_MS)
+    expect(replica.status().logPendingBytes).toBeGreaterThan(0)
+  })
+
   it('acknowledges the next write without delay', async () => {
     const { time, write, acks } = await pair({ fsync: 'always' })
     await time.advance(IDLE_AFTER_MS)

@@ -20,6 +20,8 @@ export const IDLE_AFTER_MS = 5_000
 export const IDLE_FLUSH_MS = 10_000
 
 export class LogFlushes {
+  /** The size of the records at the end of the log that wait because the node is idle. */
+  idleBytes = 0
   readonly #fsync: FsyncMode
   readonly #defersPushes: boolean
   readonly #scheduleFlush: () => void
@@ -51,8 +53,10 @@ export class LogFlushes {
   appended(record: LogRecord, bytes: number, ownOrigin: OriginId): void {
     if (this.mayWait(record)) {
       this.#waitingSinceMs ??= this.#nowMs
+      this.idleBytes += bytes
       return
     }
+    this.idleBytes = 0
     if (record.kind !== 'vector') this.#quietSinceMs = undefined
     // A run must be on the disk before its first write, and a vote before the voter answers.
     if (record.kind === 'origin' || record.kind === 'election') this.#isSyncDue = true
@@ -90,6 +94,7 @@ export class LogFlushes {
     const mustSync = this.#isSyncDue
     this.#isSyncDue = false
     this.#deferredBytes = 0
+    this.idleBytes = 0
     this.#waitingSinceMs = undefined
     log?.flush(mustSync)
   }
