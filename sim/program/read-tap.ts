@@ -12,11 +12,15 @@ import type { HearsayError } from '../../src/core/errors.ts'
 import type { History } from '../history/history.ts'
 import type { World } from '../time/world.ts'
 
-/** Wraps the reads of the byte store, which the client shares with its sub-stores and merged values. */
+/**
+ * Wraps the reads of the byte store, which the client shares with its sub-stores and merged values. `answerer` returns
+ * the node that has answered the latest read, which the client may have left by the time that the call resolves.
+ */
 export function tapReads(
   client: Pick<Client, 'node'>,
   name: string,
   { world, history }: { readonly world: World; readonly history: History },
+  answerer: () => string,
 ): void {
   const { bytes } = partsOf(client)
   const { read, readMany, readAgreed, parts, count, scan } = bytes
@@ -31,10 +35,11 @@ export function tapReads(
     let code: string | undefined
     try {
       call.entry = (await result).entry
+      call.node = answerer()
     } catch (error) {
       code = (error as HearsayError).code
+      call.node = client.node ?? call.node
     }
-    call.node = client.node ?? call.node
     history.end(call, code === undefined ? 'ok' : 'failed', code)
   }
   // A checker ends the run by throwing from an event.
@@ -54,6 +59,6 @@ export function tapReads(
   bytes.count = (...given) => noteFailure(count.apply(bytes, given))
   bytes.scan = (...given) => {
     const pages = scan.apply(bytes, given)
-    return { next: (...wanted) => noteFailure(pages.next(...wanted)), close: () => pages.close() }
+    return { ...pages, next: (...wanted) => noteFailure(pages.next(...wanted)) }
   }
 }

@@ -72,6 +72,30 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
     workload: async () => {},
   },
   'has shops behind lines with a delay of seconds': { sites: shops({ delayMs: 2_000 }), workload: async () => {} },
+  'reads an expired key over a connection that lasts only for that read': {
+    likeLocal: true,
+    workload: async (cluster) => {
+      const client = cluster.connect('n1', { discover: false })
+      await client.put('k', 1, { ttl: 1_000 })
+      await cluster.sleep(90_000)
+      // The client abandons each connection to a leaving node, because that refuses its write.
+      await cluster.partition(['n1'], ['n2', 'n3'])
+      await client.put('unreplicated', 1)
+      const leaving = cluster.connect('n1').admin.leave({ timeout: 5_000 })
+      await cluster.sleep(200)
+      const settled = Promise.allSettled([leaving, client.put('other', 1, { timeout: 5_000 })])
+      for (let read = 0; read < 5; read++) await cluster.sleep(100).then(() => client.get('k'))
+      await settled
+      killNode(cluster, 'n1')
+    },
+  },
+  'waits for convergence after an idle period': {
+    likeLocal: true,
+    workload: async (cluster) => {
+      await cluster.sleep(12_000)
+      await cluster.converged({ timeout: 1_000 })
+    },
+  },
   'ends with a lease': {
     likeLocal: true,
     workload: async (cluster) => void (await cluster.connect().acquire('scheduler')),
