@@ -66,7 +66,7 @@ export function abortedError(signal: AbortSignal, maybeApplied: boolean): Hearsa
 }
 
 export function timeoutError(timeoutMs: number, maybeApplied: boolean): HearsayError {
-  return new HearsayError('ERR_TIMEOUT', `no answer within ${timeoutMs} ms`, { maybeApplied })
+  return new HearsayError('ERR_TIMEOUT', `no answer within ${Math.ceil(timeoutMs)} ms`, { maybeApplied })
 }
 
 export function closedError(maybeApplied = false): HearsayError {

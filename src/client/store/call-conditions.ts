@@ -25,7 +25,9 @@ export function withCondition(changes: Changes, options: DeleteOptions | undefin
     changes.map((change) => (change.ifVersion === undefined && isGuarded(change) ? { ...change, ifVersion } : change))
   const [first] = changes
   const keys = [...new Set(changes.map(({ key }) => key))]
-  if (ifVersion === null && first !== undefined && 'element' in first)
+  // The element of a counter is empty, and stands for the whole key.
+  const isOfElement = first !== undefined && 'element' in first && first.element !== ''
+  if (ifVersion === null && isOfElement)
     return () => checkElementAbsent(first, bytes, { signal, timeout }).then(() => changes)
   if (keys.length === 1) return guard(() => true)
   if (ifVersion === null) {

@@ -243,6 +243,7 @@ export const OPERATIONS: Readonly<Record<(BatchPut | BatchDelete | BatchTouch | 
     ...OPERATION,
     ...STRICT,
     ...uses('by', 'ttl'),
+    value: refuses('pass the amount in by'),
     ...ruleFor(['field', 'member'], refuses('a batch adds only to counters; use map(key).add or ranking(key).add')),
     expiresAt: NO_EXPIRES_AT,
   }),

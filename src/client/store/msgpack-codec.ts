@@ -17,6 +17,7 @@ import { addExtension, Packr } from './msgpackr.ts'
 
 const BIGINT_TYPE = 0x42
 const PLAIN_TYPE = 78
+const UINT8_FORMAT = 0xcc
 
 /** Reserves space in the output buffer of msgpackr. */
 type Allocate = (bytes: number) => { readonly target: Uint8Array; readonly position: number }
@@ -96,7 +97,7 @@ export const msgpack: JsonCodec = builtInCodec<unknown>({
     if (value === undefined) throw refusal('undefined')
     const packed = new Uint8Array(packr.pack(toPackable(value)))
     toStandardIntegers(packed)
-    return packed
+    return isDigit(packed) ? Uint8Array.of(UINT8_FORMAT, ...packed) : packed
   },
   decode(stored) {
     // From a Buffer, msgpackr would return the bytes inside a value as Buffers.
@@ -104,6 +105,11 @@ export const msgpack: JsonCodec = builtInCodec<unknown>({
     return packr.unpack(fromStandardIntegers(bytes))
   },
 }) as JsonCodec
+
+/** The shortest forms of 48 to 57 are the characters 0 to 9, which a node would increment as those numbers. */
+function isDigit(packed: Uint8Array): boolean {
+  return packed.length === 1 && /\d/.test(String.fromCharCode(...packed))
+}
 
 /** Wraps the values that need a custom encoding, and rejects those that would not survive a round trip. */
 function toPackable(value: unknown): unknown {

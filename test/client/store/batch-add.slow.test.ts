@@ -1,5 +1,6 @@
 /** Increments in a batch, on embedded nodes and clients. */
 
+import { msgpack } from '../../../src/client/store/msgpack-codec.ts'
 import { describe, expect, it } from 'vitest'
 import { type BatchAdd, type Store, string } from '../../../src/client/index.ts'
 import { startClient, startCluster, startNode } from '../../support/nodes.ts'
@@ -35,6 +36,7 @@ describe.each(['embedded', 'client'])('an add in a batch, %s', (kind) => {
   it.each([
     { by: undefined },
     { by: undefined, value: 1 },
+    { value: 5 },
     { by: '1' },
     { by: 1n },
     { by: 0.5 },
@@ -60,6 +62,22 @@ describe.each(['embedded', 'client'])('an add in a batch, %s', (kind) => {
     const before = await kv.scan().toArray()
     await expect(kv.batch([SALE, TAKE, TAKE])).rejects.toThrow(reason)
     expect(await kv.scan().toArray()).toEqual(before)
+  })
+
+  it('keeps the ifVersion of the whole batch when it comes first', async () => {
+    const kv = await open()
+    await kv.put('sale', 'original')
+    await expect(kv.batch([TAKE, SALE], { ifVersion: null } as object)).rejects.toMatchObject({ code: 'ERR_VERSION_CHANGED' })
+    expect(await kv.getMany(['sale', 'stock'])).toEqual(['original', undefined])
+  })
+
+  it('never mistakes a number of msgpack for a digit', async () => {
+    const kv = (await open()).sub('', msgpack)
+    for (let stock = 0; stock < 128; stock++) {
+      await kv.put('stock', stock)
+      await expect(kv.batch([TAKE]), `${stock}`).rejects.toThrow('not a number')
+      expect(await kv.get('stock')).toBe(stock)
+    }
   })
 
   it('cannot be agreed', async () => {

@@ -89,6 +89,14 @@ it('adds no operation to the types of a batch', () => {
   expectTypeOf<released.clientEntry.Store<V>['batch']>().toExtend<client.Store<V>['batch']>()
 })
 
+it('lets a typed store satisfy a handwritten interface for batches of any values', () => {
+  interface Batcher {
+    batch(operations: readonly (client.BatchOperation | client.BatchTouch)[]): Promise<unknown>
+  }
+  const narrow = (kv: client.Store<number>): Batcher => kv
+  expectTypeOf(narrow).returns.toEqualTypeOf<Batcher>()
+})
+
 it('infers only the operations of the release for a wrapper of batch', () => {
   const wrap = (kv: client.Store<V>): Pick<client.Store<V>, 'batch'> => ({
     batch(operations, options) {
