@@ -51,8 +51,8 @@ class Process {
   /** The memory in use after the previous step. */
   #before = { storeBytes: 0, transferBytes: 0 }
   /**
-   * Whether the node has reached its memory ceiling since its last `reconcileRequest`. It then applies every change
-   * that needs no additional memory.
+   * Whether the node has reached its memory ceiling since it began its latest reconciliation. It then applies every
+   * change that needs no additional memory.
    */
   #wasExhausted = false
 
@@ -65,7 +65,7 @@ class Process {
     const body = input.kind === 'message' ? input.message.body : undefined
     this.#step++
     this.#measure(effects)
-    if (body?.kind === 'reconcileRequest') this.#wasExhausted = false
+    if (effects.some(beginsReconciliation)) this.#wasExhausted = false
     if (memory.isExhausted) this.#wasExhausted = true
     const begun = body && exchangeBegunBy(body)
     if (begun === undefined || this.served.has(begun)) return
@@ -242,6 +242,11 @@ function hidesDeath({ seen, seenAtReply, isRemovedAhead, floor }: Absence, write
 function isRepaired({ responder, seenAtReply }: Absence, write: Version, holder: Process | undefined): boolean {
   if (holder === undefined || !seenAtReply.covers(write)) return false
   return holder === responder || holder.hasReconciled(responder, write)
+}
+
+function beginsReconciliation(effect: Effect): boolean {
+  const body = effect.kind === 'send' ? effect.message.body : undefined
+  return body?.kind === 'cellsRequest' && body.from === 0
 }
 
 function exchangeBegunBy(body: Body): number | undefined {

@@ -71,6 +71,7 @@ describe('a scenario that is generated from the seed', () => {
 describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
   it.each([
     { scenario: 'combined', seed: 2033, shortMemory: false, event: 'a read between two attempts of a write' },
+    { scenario: 'combined', seed: 270500263, shortMemory: false, event: 'a limit that is lifted as the nodes agree' },
     { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },
     { scenario: 'moving-elections', seed: 2647, shortMemory: false, event: 'a leave whose log gets no more records' },
     {

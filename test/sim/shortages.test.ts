@@ -54,3 +54,22 @@ describe.each([
     expect(fateOfWrite(ledgerAfterPull(LIMIT_BYTES - 2), emptyRequester(write.time - 1), KEY, write)).toBe('missing')
   })
 })
+
+it.each([
+  ['declines another reconciliation', [], true],
+  [
+    'begins another reconciliation',
+    [{ kind: 'send', message: { body: { kind: 'cellsRequest', from: 0, exchange: 2 } } }],
+    false,
+  ],
+])('excuses entries of a once exhausted node only in the same comparison: it %s', (_, effects, mayApplyAhead) => {
+  const { shortages } = new Ledger()
+  const memory = { isExhausted: true, limits: { smallest: { bytes: LIMIT_BYTES } }, transfers: { usedBytes: 0 } }
+  const replica = { store: { memoryBytes: 0 }, memory, coverage, options: { evictPrefixes: [] } } as unknown as Replica
+  const step = (input: object, ...made: object[]): void => shortages.stepped(replica, input as Input, made as Effect[])
+  step({ kind: 'turn' })
+  memory.isExhausted = false
+  step({ kind: 'message', message: { body: { kind: 'reconcileRequest' } } }, ...effects)
+  step({ kind: 'turn' }, { kind: 'append', record: { kind: 'commit', exchange: 0, entries: [VALUE] } })
+  expect(shortages.excuses(VALUE)).toBe(mayApplyAhead)
+})
