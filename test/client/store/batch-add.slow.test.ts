@@ -1,8 +1,8 @@
 /** Increments in a batch, on embedded nodes and clients. */
 
-import { msgpack } from '../../../src/client/store/msgpack-codec.ts'
 import { describe, expect, it } from 'vitest'
 import { type BatchAdd, type Store, string } from '../../../src/client/index.ts'
+import { msgpack } from '../../../src/client/store/msgpack-codec.ts'
 import { startClient, startCluster, startNode } from '../../support/nodes.ts'
 
 const SALE = { type: 'put', key: 'sale', value: 1 } as const
@@ -67,7 +67,9 @@ describe.each(['embedded', 'client'])('an add in a batch, %s', (kind) => {
   it('keeps the ifVersion of the whole batch when it comes first', async () => {
     const kv = await open()
     await kv.put('sale', 'original')
-    await expect(kv.batch([TAKE, SALE], { ifVersion: null } as object)).rejects.toMatchObject({ code: 'ERR_VERSION_CHANGED' })
+    await expect(kv.batch([TAKE, SALE], { ifVersion: null } as object)).rejects.toMatchObject({
+      code: 'ERR_VERSION_CHANGED',
+    })
     expect(await kv.getMany(['sale', 'stock'])).toEqual(['original', undefined])
   })
 
