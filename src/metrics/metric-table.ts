@@ -248,7 +248,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge('hearsay_log_size_bytes', 'Size of the log on disk.', ({ activity }) => activity.logBytes),
   gauge(
     'hearsay_log_pending_bytes',
-    'Bytes appended to the log that are not durable yet.',
+    'Bytes appended to the log that are not durable yet, apart from idle heartbeats.',
     ({ status }) => status.logPendingBytes,
   ),
   gauge(

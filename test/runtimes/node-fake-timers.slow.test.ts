@@ -55,7 +55,7 @@ it('with a frozen `process.nextTick`, as under Jest', async () => {
       const exports = {}
       modules.set(path, exports)
       const real = createRequire(path)
-      const require = (id) => (id === 'node:process' ? fakeProcess : id.endsWith('.cjs') ? load(real.resolve(id)) : real(id))
+      const require = (id) => (id.endsWith('.cjs') ? load(real.resolve(id)) : real(id))
       const scope = { exports, require, process: fakeProcess, queueMicrotask: frozen(), setImmediate: frozen(), __filename: path }
       new Function(...Object.keys(scope), readFileSync(path, 'utf8'))(...Object.values(scope))
       return exports

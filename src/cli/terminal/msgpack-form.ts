@@ -29,11 +29,13 @@ export function toMsgpack(value: unknown): Uint8Array {
 
 /**
  * Returns JSON that encodes to the same bytes, or `undefined`. The comparison allows for large integers that were
- * stored as floats.
+ * stored as floats, and for the one-byte forms of 48 to 57, which the codec avoids.
  */
 export function exactJson(stored: Uint8Array): string | undefined {
   try {
     const text = JSON.stringify(codec().decode(stored))
+    const isShortInteger = stored.length === 1 && /^\d+$/.test(text)
+    if (isShortInteger) return text
     const standard = new Uint8Array(stored)
     toStandardIntegers(standard)
     return Buffer.compare(toMsgpack(JSON.parse(text)), standard) === 0 ? text : undefined
