@@ -78,6 +78,10 @@ export class Departure {
     return this.#shutdown.mayConfirmTo(peer)
   }
 
+  queriedBy(peer: string): void {
+    this.#shutdown.queriedBy(peer)
+  }
+
   receiveStopping(runs: readonly StoppingRun[], from: string): void {
     this.#stoppingRuns.receive(runs, from)
   }

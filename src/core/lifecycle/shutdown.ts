@@ -88,6 +88,11 @@ export class Shutdown {
     return !this.#phases.is('stopping') || this.#context.featureSupport.has(peer, 'stopping')
   }
 
+  /** The rule `successor`: an announcement precedes each confirmation, in case the earlier ones were dropped. */
+  queriedBy(peer: string): void {
+    if (this.#phases.is('stopping')) this.#announce([peer], [])
+  }
+
   tick(): void {
     if (this.#phases.is('stopping')) this.#announce([...this.#context.linked], this.#takeNews())
   }

@@ -46,6 +46,16 @@ describe('nodes that shut down together', () => {
     expect(mayStop(a)).toBe(true)
   })
 
+  it('do not rely on each other if a partition has dropped an announcement', () => {
+    const [a, b] = cluster(['a', 'b', 'c'] as const)
+    for (const bench of [a, b]) bench.write(bench.name, 'v')
+    beginToStop(b)
+    b.sent = []
+    beginToStop(a)
+    confirmAmong(a, b)
+    expect(mayStop(a)).toBe(false)
+  })
+
   it('warn if the member that stays never confirms', () => {
     const [a, b] = cluster(['a', 'b', 'c'] as const)
     a.write('k', 'v')
