@@ -280,7 +280,7 @@ for (const side of ['mine', 'theirs'] as const)
     expect(conflicts).toEqual([{ key: 'a', ...rest, kept: 'theirs', maybeApplied: false, error: expect.anything() }])
     expect(conflicts[0]?.error).toMatchObject({
       code: 'ERR_INVALID_VALUE',
-      message: `${side}: the codec json cannot decode the value`,
+      message: `${side}: the codec json cannot decode the value: of a later version`,
       cause: { cause: { message: 'of a later version' } },
     })
     expect(await node.get('notes/a')).toBe('online')
