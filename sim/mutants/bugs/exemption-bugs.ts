@@ -8,6 +8,18 @@ import type { Mutant } from './mutant.ts'
 const SHUTDOWN = 'src/core/lifecycle/shutdown.ts'
 const DETECTOR = 'src/core/membership/failure-detector.ts'
 const VERDICT = "members.setStatus(member, 'dead', '', now.monoMs);"
+const SILENT_SHUTDOWN = {
+  file: SHUTDOWN,
+  find: 'const beganMs = now.monoMs;',
+  replace: 'const beganMs = now.monoMs; this.#context.effects.send = () => {};',
+  also: [
+    {
+      file: 'src/core/state/effects.ts',
+      find: 'if (to.length > 0)',
+      replace: "if (to.length > 0 && body.kind !== 'push')",
+    },
+  ],
+}
 
 export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
@@ -116,31 +128,13 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     id: 'shutdown-falls-silent',
     checker: 'I26',
     text: 'A stopping node sends nothing more, so its hand-over times out although a healthy peer stays.',
-    file: SHUTDOWN,
-    find: 'const beganMs = now.monoMs;',
-    replace: 'const beganMs = now.monoMs; this.#context.effects.send = () => {};',
-    also: [
-      {
-        file: 'src/core/state/effects.ts',
-        find: 'if (to.length > 0)',
-        replace: "if (to.length > 0 && body.kind !== 'push')",
-      },
-    ],
+    ...SILENT_SHUTDOWN,
   },
   {
     id: 'shop-falls-silent',
     checker: 'I26',
     text: 'A stopping shop sends nothing more, so its hand-over times out although its line is fast and free.',
-    file: 'src/core/lifecycle/shutdown.ts',
-    find: 'const beganMs = now.monoMs;',
-    replace: 'const beganMs = now.monoMs; this.#context.effects.send = () => {};',
-    also: [
-      {
-        file: 'src/core/state/effects.ts',
-        find: 'if (to.length > 0)',
-        replace: "if (to.length > 0 && body.kind !== 'push')",
-      },
-    ],
+    ...SILENT_SHUTDOWN,
   },
   {
     id: 'former-run-not-handed-over',
