@@ -6,6 +6,7 @@
 import { count } from '../../diagnosis/words.ts'
 import { EXIT } from '../io/exit-codes.ts'
 import type { Io } from '../io/io.ts'
+import { OutputGone } from '../io/output.ts'
 import { type Paint, painter, plain } from '../terminal/style.ts'
 import { reportFailure } from './failure.ts'
 
@@ -81,6 +82,21 @@ export async function withVerbIo<R>(io: Io, isJson: boolean, work: (io: VerbIo) 
   const done = work(own).finally(clearProgress)
   await Promise.allSettled([done])
   return ends.reduceRight((before: Promise<R>, end) => before.finally(end), done)
+}
+
+/** For a verb that prints while it changes data, so that `| head` cannot end it half-way with exit code 0. */
+export function ignoringClosedOutput(io: VerbIo): VerbIo {
+  // The prompt closes the output to interrupt a verb.
+  const isAtPrompt = io.clients !== undefined
+  if (isAtPrompt) return io
+  const unlessGone = (error: unknown): void => {
+    if (!(error instanceof OutputGone)) throw error
+  }
+  return {
+    ...io,
+    print: (...lines) => io.print(...lines).catch(unlessGone),
+    result: (json, ...lines) => io.result(json, ...lines).catch(unlessGone),
+  }
 }
 
 /** Shows `read 35 % of 1,234 bytes`. */
