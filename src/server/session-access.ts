@@ -20,6 +20,8 @@ import { allows } from './request-rights.ts'
 export const TIMER_MS_MAX: number = 2 ** 31 - 1
 /** How far a client without `admin` may move the clock of the node ahead of its machine's, in ms. */
 const AHEAD_MS_MAX = 1_000
+/** The calls that send these variants of a request. */
+const CALL_NAMES: Partial<Record<Request['kind'], string>> = { watchChanges: 'watch', typedScan: 'scan' }
 
 interface SessionAccessOptions {
   readonly api: HostApi
@@ -125,7 +127,8 @@ export class SessionAccess {
     const isHousekeeping = right === 'none' && isAnsweredAlways
     if (notReady !== undefined && !isHousekeeping) throw notReady
     if (allows(this.rights, request)) return
-    throw notAllowed(request.kind === 'getAgreed' ? AGREED_READ : `this request: ${request.kind}`)
+    if (request.kind === 'getAgreed') throw notAllowed(AGREED_READ)
+    throw notAllowed(`this request: ${CALL_NAMES[request.kind] ?? request.kind}`)
   }
 
   /** How far the client may advance the node's clock; `undefined` selects the host's default. */

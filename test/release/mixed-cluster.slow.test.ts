@@ -152,6 +152,7 @@ describe.each(releasesWith('merged values'))('a batch with an increment, beside 
     await present.close()
     await expect(sell('second')).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',
+      message: expect.stringContaining('does not know an add in a batch'),
       cause: 'batchAdd',
       maybeApplied: false,
     })

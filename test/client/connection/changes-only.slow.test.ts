@@ -9,6 +9,7 @@ import type { Host } from '../../../src/host/host.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { FEED_ENTRIES_MAX } from '../../../src/server/feed-queue.ts'
 import { DiskStage, put } from '../../host/disk-stage.ts'
+import { startClient, startNode } from '../../support/nodes.ts'
 import { startServer } from '../../support/session-server.ts'
 
 const ADDRESS = 'ws://client-a:1'
@@ -203,4 +204,10 @@ describe('a client that fails over', () => {
     await time.advance(3_000)
     expect(events).toEqual(['ready', 'expire k/brief', 'expire k/brief'])
   })
+})
+
+it('is called a watch when a token does not allow it', async () => {
+  const node = await startNode({ secret: 'a7'.repeat(8) + '0123456789abcdef'.repeat(3) })
+  const kv = startClient(node.url, { token: await node.token({ name: 'ada', read: ['a/'] }) })
+  await expect(kv.watch({ prefix: 'b/', changesOnly: true }).next()).rejects.toThrow(/this request: watch$/)
 })
