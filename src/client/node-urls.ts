@@ -16,9 +16,12 @@ export function toUrls(urls: string | readonly string[]): readonly string[] {
   return [...new Set(Array.from(list, toUrl))]
 }
 
-/** `HEARSAY_URL` separates addresses by commas. A single address may contain one too, in its password or its query. */
+/** Commas or spaces separate addresses, as in `HEARSAY_URL`. A single address may contain them too, in its password or its query. */
 function splitUrls(text: string): readonly string[] {
-  const parts = text.split(',').map((part) => withoutHttp(part.trim()))
+  const parts = text
+    .split(/[\s,]/)
+    .filter((part) => part !== '')
+    .map(withoutHttp)
   return parts.every(isAddress) && !/[@?]/.test(text) ? parts : [text]
 }
 

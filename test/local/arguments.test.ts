@@ -42,10 +42,11 @@ it('hearsay local refuses a node that it has not started, even one that allows f
   expect(ended).toMatchObject({ code: 3, stderr: expect.stringContaining(`no local cluster runs at ${url}`) })
 })
 
-it('connect takes the list in HEARSAY_URL', async () => {
+it.each(['A,B', 'A, B,', 'A B'])('connect takes the list %j, as HEARSAY_URL does', async (list) => {
   const [stopped, running] = [await startNode(), await startNode({ name: 'b' })]
   await stopped.close()
-  expect(await startClient(`${stopped.url},${running.url}`).admin.status()).toMatchObject({ name: 'b' })
+  const urls = list.replace('A', stopped.url).replace('B', running.url)
+  expect(await startClient(urls).admin.status()).toMatchObject({ name: 'b' })
 })
 
 it('a port stays reserved while nothing listens there', async () => {
