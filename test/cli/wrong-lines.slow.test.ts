@@ -25,6 +25,12 @@ const TABLE: readonly Wrong[] = [
   ['--nope', 2, 'ERR_USAGE: no such flag: --nope', help()],
   ['get', 2, 'ERR_USAGE: get needs KEY', help('get')],
   ['get a b', 2, 'ERR_USAGE: get takes KEY; unexpected argument "b"', help('get')],
+  [
+    'put k 1 --ttl 1h 30m',
+    2,
+    'ERR_USAGE: put takes KEY VALUE; unexpected argument "30m"; a duration or time with spaces needs quotes',
+    help('put'),
+  ],
   ['get nope', 1, 'no such key: "nope"'],
   [
     'get odd',
