@@ -1,4 +1,4 @@
-/** The nodes that a program has crashed, stopped or paused. The simulator leaves them so until the program ends. */
+/** The nodes that a program has crashed, stopped, paused or told to leave. They stay so until the program ends. */
 
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { Hinders } from '../oracle/program-faults.ts'
@@ -12,6 +12,7 @@ export class Outages {
   readonly #paused = new Map<SimNode, () => void>()
   /** Node → function that records the end of its outage for the report. */
   readonly #recorded = new Map<SimNode, () => void>()
+  #hasEnded = false
 
   constructor(simulation: Simulation, say: (text: string) => void) {
     this.#simulation = simulation
@@ -36,6 +37,16 @@ export class Outages {
     this.#say(`stop ${node.name}`)
     // The node starts only if the program has asked for that during the shutdown.
     node.stop(() => node.start())
+  }
+
+  /** After a client's `admin.leave`, the node counts as stopped. It returns as a new member. */
+  allowLeave(node: SimNode): void {
+    node.onLeft ??= (): void => {
+      if (node.isKeptDown) return
+      node.isKeptDown = true
+      this.#noteDown(node, `${node.name} has left`)
+      if (this.#hasEnded) this.start(node)
+    }
   }
 
   start(node: SimNode): void {
@@ -74,6 +85,7 @@ export class Outages {
   }
 
   endAll(): void {
+    this.#hasEnded = true
     for (const node of [...this.#paused.keys()]) this.resume(node)
     for (const node of this.#down) this.start(node)
   }

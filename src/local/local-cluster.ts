@@ -12,7 +12,15 @@ import { untilAllConverged, untilRecovered } from './group-waits.ts'
 import type { LocalNode } from './local-node.ts'
 import type { NodeGroup, Sides } from './node-group.ts'
 import { type OpenGroup, openGroup } from './open-group.ts'
-import { type ConvergedOptions, checkGroups, checkMs, convergedTimeoutOf, type TestCluster } from './test-cluster.ts'
+import {
+  type ConvergedOptions,
+  checkGroups,
+  checkMs,
+  convergedTimeoutOf,
+  repeatedNode,
+  type TestCluster,
+  warnOfExtra,
+} from './test-cluster.ts'
 
 const RELEASE_WAIT_MS = 1_000
 
@@ -98,7 +106,7 @@ class RunningCluster implements LocalCluster {
 
   async partition(...groups: (readonly string[])[]): Promise<() => Promise<void>> {
     checkGroups(groups, this.#group.names)
-    const twice = groups.flat().find((name, index, named) => named.indexOf(name) !== index)
+    const twice = repeatedNode(groups)
     if (twice !== undefined) throw invalidArgument(`${twice} can be on one side only`)
     const partition = groups.map((names) => [...names])
     this.#partitions.add(partition)
@@ -110,25 +118,30 @@ class RunningCluster implements LocalCluster {
     return this.#endPartitions([...this.#partitions])
   }
 
-  async crash(name: string): Promise<void> {
+  async crash(name: string, extra?: unknown): Promise<void> {
+    warnOfExtra('crash', extra)
     await this.#node(name).crash()
   }
 
-  stop(name: string): Promise<void> {
+  stop(name: string, extra?: unknown): Promise<void> {
+    warnOfExtra('stop', extra)
     return this.#group.stop(name)
   }
 
-  async start(name: string): Promise<void> {
+  async start(name: string, extra?: unknown): Promise<void> {
+    warnOfExtra('start', extra)
     await this.#node(name).start()
     await untilRecovered(this.#group)
   }
 
-  async pause(name: string): Promise<void> {
+  async pause(name: string, extra?: unknown): Promise<void> {
+    warnOfExtra('pause', extra)
     const isPaused = await this.#node(name).pause()
     if (!isPaused) throw new HearsayError('ERR_UNREACHABLE', `${name} is down, so it cannot be paused`)
   }
 
-  async resume(name: string): Promise<void> {
+  async resume(name: string, extra?: unknown): Promise<void> {
+    warnOfExtra('resume', extra)
     await this.#node(name).resume()
     await untilRecovered(this.#group)
   }

@@ -3,6 +3,7 @@
  * that uses only this type runs unchanged on both.
  */
 
+import { warnOnce } from '../client/calls/warnings.ts'
 import type { Client, ConnectOptions } from '../client/client.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { duration, listWords } from '../diagnosis/words.ts'
@@ -67,6 +68,16 @@ export interface NodeContents {
 export function unknownNode(name: unknown, names: readonly string[]): HearsayError {
   if (typeof name === 'string') return invalidArgument(`unknown node ${name}; known nodes: ${names.join(', ')}`)
   return invalidArgument(`expected the name of one node, such as 'n1', not ${JSON.stringify(name)}`)
+}
+
+/** `crash('n1', 'n2')` or `pause('n1', 500)` would silently test another fault than the intended one. */
+export function warnOfExtra(call: string, extra: unknown): void {
+  if (extra !== undefined) warnOnce(`${call} takes only the name of one node, and ignores further arguments`)
+}
+
+/** The first node that the arguments of `partition` name twice. */
+export function repeatedNode(groups: readonly (readonly string[])[]): string | undefined {
+  return groups.flat().find((name, index, named) => named.indexOf(name) !== index)
 }
 
 /** Checks the arguments of `partition`. Throws `ERR_INVALID_ARGUMENT`. */

@@ -5,7 +5,10 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
+import { carryOut } from '../../src/cli/local/actions.ts'
+import { checkClusterOptions } from '../../src/local/cluster-options.ts'
 import type { LocalCluster } from '../../src/local/index.ts'
+import { openGroup } from '../../src/local/open-group.ts'
 import { run } from '../cli/command.ts'
 import { atEnd, scratchFolder } from '../support/cleanup.ts'
 import { DocPage, ROOT } from '../support/doc-page.ts'
@@ -123,4 +126,18 @@ itNeeds('shell')('hearsay local passes on a signal, and then stops its nodes', a
   program.child.kill('SIGTERM')
   expect(await once(program.child, 'exit')).toEqual([9, null])
   expect(isAlive(pid)).toBe(false)
+})
+
+it('hearsay local separates sides only at bars if there are any, as the demo does', async () => {
+  const { group, close } = await openGroup(checkClusterOptions({}))
+  atEnd(close)
+  expect(await carryOut({ name: 'partition', words: ['n1', 'n2', '|', 'n3'] }, group)).toContain('n1,n2 | n3')
+})
+
+it('warns about a duration after the name of a node', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  atEnd(() => warn.mockRestore())
+  const cluster = await startProcesses({ nodes: 1 })
+  await Reflect.apply(cluster.pause, cluster, ['n1', 100])
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('pause takes only the name of one node'))
 })

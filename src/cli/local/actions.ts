@@ -19,8 +19,9 @@ export interface LocalAction {
 export async function carryOut(action: LocalAction, group: NodeGroup): Promise<string> {
   switch (action.name) {
     case 'partition': {
-      // Each word is a side, but the shell also splits `n1, n2` into two words.
-      const text = action.words.join('|').replace(/\|?,\|?/g, ',')
+      // Without a bar each word is a side, but the shell also splits `n1, n2` into two words.
+      const hasBar = action.words.some((word) => word.includes('|'))
+      const text = action.words.join(hasBar ? ' ' : '|').replace(/\|?,\|?/g, ',')
       await group.partition(parseSides(text, group, 'hearsay local partition n1,n2 n3'))
       await untilLinked(group)
       return `the network is cut: ${formatSides(group.sides)}`

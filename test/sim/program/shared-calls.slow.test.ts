@@ -1,6 +1,6 @@
 /** The calls that simulated clusters share with local ones, and how a program learns of its mistakes. */
 
-import { expect, expectTypeOf, it } from 'vitest'
+import { expect, expectTypeOf, it, vi } from 'vitest'
 import {
   type Cluster,
   type SimulatedCluster,
@@ -8,6 +8,7 @@ import {
   simulate,
   type TestCluster,
 } from '../../../sim/index.ts'
+import { atEnd } from '../../support/cleanup.ts'
 import { holds } from './simulate-setup.ts'
 
 async function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {
@@ -113,4 +114,24 @@ it('reports a failed assertion as a failure of the program', async () => {
   expect(result.violation?.message).toMatch(/^Your program failed: Error: no milk/)
   expect(result.trace()).toMatch(/^Your program failed at .*\n {2}Error: no milk$/m)
   expect(result.report()).toContain('<title>seed 1: Your program failed')
+})
+
+it.each([0, 5_000])('accepts a program that ends %i ms after a node has left', (ms) =>
+  onTwoNodes(async (cluster) => {
+    const kv = cluster.connect('n2')
+    await kv.put('k', 1)
+    await kv.admin.leave()
+    await cluster.sleep(ms)
+  }),
+)
+
+it.each([
+  ['crash', ['n1', 'n2'], 'crash takes only the name of one node'],
+  ['sleep', ['10s'], 'sleep needs a number'],
+  ['partition', [['n1', 'n2'], ['n2']], 'n2 can be on one side only'],
+] as const)('warns about %s with %j', async (call, args, words) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  atEnd(() => warn.mockRestore())
+  await onTwoNodes(async (cluster) => Reflect.apply(cluster[call], cluster, args))
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining(words))
 })
