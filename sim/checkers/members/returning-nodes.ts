@@ -35,7 +35,9 @@ export class ReturningNodes {
       const isRefused = waiting.refusedMs !== undefined && monoMs < waiting.refusedMs + REFUSAL_MS
       return isRefused && replica.startup.isReady ? `${name} is ready, although a seed refuses it` : undefined
     }
-    if (input.kind !== 'tick') return undefined
+    // The simulator reports the start as a tick too, but the node's own ticks begin only once its origin is durable.
+    const hasBegun = waiting.firstTickMs !== undefined || replica.run.isDurable
+    if (input.kind !== 'tick' || !hasBegun) return undefined
     waiting.firstTickMs ??= monoMs
     const waitedMs = Math.round(monoMs - waiting.firstTickMs)
     return waitedMs > joinTimeoutMs
