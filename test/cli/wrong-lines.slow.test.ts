@@ -31,6 +31,18 @@ const TABLE: readonly Wrong[] = [
     'ERR_USAGE: put takes KEY VALUE; unexpected argument "30m"; a duration or time with spaces needs quotes',
     help('put'),
   ],
+  [
+    'put --ttl 1h 30m k 1',
+    2,
+    'ERR_USAGE: put takes KEY VALUE; unexpected argument "1"; a duration or time with spaces needs quotes',
+    help('put'),
+  ],
+  [
+    'put k good day --ttl 1h',
+    2,
+    'ERR_USAGE: put takes KEY VALUE; unexpected argument "day"; a value with spaces needs quotes: put k "good day …"',
+    help('put'),
+  ],
   ['get nope', 1, 'no such key: "nope"'],
   [
     'get odd',
