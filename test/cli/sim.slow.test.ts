@@ -1,6 +1,6 @@
 /** `hearsay sim` selects faults, and reports, reduces and replays a failure. */
 
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../sim/plan/plan-text.ts'
@@ -54,6 +54,15 @@ describe('sim replay', () => {
     expect(stdout).toMatch(/^ {2}at [\d.]+ s for [\d.]+ s: partition/m)
     expect(stdout).toContain(`\n${lostUpdates.length} lost updates.`)
     expect(stdout).toMatch(/^Agreed again at .* after the last fault ended/m)
+  })
+
+  it('keeps a copy of an edited plan that --plan replaces, even if the command is repeated', async () => {
+    const file = join(newFolder(), 'plan.json')
+    const replay = ['sim', 'replay', '3', '--seconds', '1', '--nodes', '2', '--json', '--plan', file]
+    writeFileSync(file, 'edited')
+    expect(JSON.parse((await run(replay)).stderr).warning.message).toContain('plan.json.replaced')
+    expect(await run(replay)).toMatchObject({ code: 0, stderr: '' })
+    expect(readFileSync(`${file}.replaced`, 'utf8')).toBe('edited')
   })
 
   it('repeats the run of a seed, and of the plan that it wrote', async () => {
