@@ -7,6 +7,7 @@ import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
 import { scratchFolder } from '../support/cleanup.ts'
 import { startNode, startRedisNode } from '../support/nodes.ts'
+import { warningsOf } from '../support/warnings.ts'
 import { recordWarnings } from './usual-mistakes-setup.ts'
 
 async function warningsOfStart(options: NodeOptions): Promise<string> {
@@ -74,4 +75,11 @@ describe('a value that is too large for the Redis port', () => {
     await expect(write(client)).rejects.toThrow()
     expect(warnings.filter((line) => /raise valueBytesMax.*2000 bytes, at most 1024/.test(line))).toHaveLength(1)
   })
+})
+
+it('warns about a Unix time as ttl, but not about a ttl that means forever', async () => {
+  const node = await startNode()
+  const warningsFor = (ttl: number): Promise<string[]> => warningsOf(() => node.put('k', 1, { ttl }))
+  expect(await warningsFor(Date.now() + 60_000)).toEqual([expect.stringContaining('looks like a Unix time')])
+  for (const years of [1, 50, 100]) expect(await warningsFor(years * 365 * 86_400_000)).toEqual([])
 })
