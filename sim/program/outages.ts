@@ -19,6 +19,14 @@ export class Outages {
     this.#say = say
   }
 
+  isDown(node: SimNode): boolean {
+    return this.#down.has(node)
+  }
+
+  isPaused(node: SimNode): boolean {
+    return this.#paused.has(node) && node.isPaused
+  }
+
   crash(node: SimNode): void {
     // Otherwise the nemesis would start the node when faults end.
     node.isKeptDown = true

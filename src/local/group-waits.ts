@@ -7,7 +7,7 @@ import { HearsayError } from '../core/errors.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import { duration, listWords } from '../diagnosis/words.ts'
 import { until } from '../platform/poll.ts'
-import type { LocalNode } from './local-node.ts'
+import { ENDED_NORMALLY, type LocalNode } from './local-node.ts'
 import { type NodeGroup, type NodeView, REPORT_WAIT_MS } from './node-group.ts'
 import { haveConverged, haveSameContents, type NodeContents, notConverged } from './test-cluster.ts'
 
@@ -34,6 +34,17 @@ export async function untilRecovered(group: NodeGroup): Promise<void> {
   }
   // A script may have destroyed the quorum on purpose. Its agreed calls report that.
   await until(RECOVERY_WAIT_MS, async () => !(await group.view(group.running)).some(isRecovering))
+}
+
+/** Starts a node that is down, or that is about to exit because `admin.leave` has just resolved, and waits for recovery. */
+export async function startAndRecover(group: NodeGroup, node: LocalNode): Promise<void> {
+  await node.start()
+  await untilRecovered(group)
+  const { state } = node
+  const hasLeftMeanwhile = state.kind === 'down' && state.why === ENDED_NORMALLY
+  if (!hasLeftMeanwhile) return
+  await node.start()
+  await untilRecovered(group)
 }
 
 /** Waits until every call works on every node, and lets the cluster select voters if it has none. */

@@ -8,7 +8,7 @@ import { until } from '../platform/poll.ts'
 import { sleep } from '../platform/real-timers.ts'
 import { connectToNodes } from './cluster-client.ts'
 import { checkClusterOptions, type LocalClusterOptions } from './cluster-options.ts'
-import { untilAllConverged, untilRecovered } from './group-waits.ts'
+import { startAndRecover, untilAllConverged, untilRecovered } from './group-waits.ts'
 import type { LocalNode } from './local-node.ts'
 import type { NodeGroup, Sides } from './node-group.ts'
 import { type OpenGroup, openGroup } from './open-group.ts'
@@ -20,6 +20,8 @@ import {
   repeatedNode,
   type TestCluster,
   warnOfExtra,
+  warnOfNoEffect,
+  warnOfSingleGroup,
 } from './test-cluster.ts'
 
 const RELEASE_WAIT_MS = 1_000
@@ -108,6 +110,7 @@ class RunningCluster implements LocalCluster {
     checkGroups(groups, this.#group.names)
     const twice = repeatedNode(groups)
     if (twice !== undefined) throw invalidArgument(`${twice} can be on one side only`)
+    warnOfSingleGroup(groups, this.#group.names)
     const partition = groups.map((names) => [...names])
     this.#partitions.add(partition)
     await this.#applyPartitions()
@@ -130,8 +133,9 @@ class RunningCluster implements LocalCluster {
 
   async start(name: string, extra?: unknown): Promise<void> {
     warnOfExtra('start', extra)
-    await this.#node(name).start()
-    await untilRecovered(this.#group)
+    const node = this.#node(name)
+    await startAndRecover(this.#group, node)
+    if (node.state.kind === 'paused') warnOfNoEffect('start', name, 'paused')
   }
 
   async pause(name: string, extra?: unknown): Promise<void> {
@@ -142,7 +146,9 @@ class RunningCluster implements LocalCluster {
 
   async resume(name: string, extra?: unknown): Promise<void> {
     warnOfExtra('resume', extra)
-    await this.#node(name).resume()
+    const node = this.#node(name)
+    await node.resume()
+    if (node.state.kind === 'down') warnOfNoEffect('resume', name, 'down')
     await untilRecovered(this.#group)
   }
 

@@ -24,6 +24,8 @@ const STOP_WAIT_MS = 30_000
 /** The same when its cluster closes, where a hand-over to other nodes is pointless. */
 const CLOSE_WAIT_MS = 5_000
 const CLEAN_EXIT = 'exit code 0'
+/** Why a node is down that has exited cleanly without a call of its cluster, as after `leave`. */
+export const ENDED_NORMALLY = 'ended normally'
 
 type NodeState =
   | { readonly kind: 'starting' | 'up' | 'paused'; readonly pid: number }
@@ -232,7 +234,7 @@ export class LocalNode {
     void run.client?.close()
     if (run.ending !== undefined) this.#down = { kind: 'down', why: `${run.ending} (${how})` }
     // The node ended by request, as after `leave`.
-    else if (how === CLEAN_EXIT) this.#down = { kind: 'down', why: 'ended normally' }
+    else if (how === CLEAN_EXIT) this.#down = { kind: 'down', why: ENDED_NORMALLY }
     else {
       // A killed node logs no reason.
       const reason = how === 'SIGKILL' ? '' : failureIn(this.place.logFile, run.logOffset).reason

@@ -75,6 +75,19 @@ export function warnOfExtra(call: string, extra: unknown): void {
   if (extra !== undefined) warnOnce(`${call} takes only the name of one node, and ignores further arguments`)
 }
 
+/** `start` does not end a pause, and a node that is down has no process to pause or resume. */
+export function warnOfNoEffect(call: string, name: string, state: 'paused' | 'down'): void {
+  warnOnce(`${name} is ${state}, so ${call} has no effect: call ${state === 'paused' ? 'resume' : 'start'}`)
+}
+
+/** `partition(['n3'])` reads as if the other nodes stayed together, as they do after `hearsay local partition n3`. */
+export function warnOfSingleGroup(groups: readonly (readonly string[])[], names: readonly string[]): void {
+  const others = names.filter((name) => !groups.flat().includes(name))
+  const splitsOthers = groups.length === 1 && others.length > 1
+  if (splitsOthers)
+    warnOnce(`partition with one group also separates ${listWords(others)} from each other: pass a group for each side`)
+}
+
 /** The first node that the arguments of `partition` name twice. */
 export function repeatedNode(groups: readonly (readonly string[])[]): string | undefined {
   return groups.flat().find((name, index, named) => named.indexOf(name) !== index)

@@ -15,6 +15,7 @@ import { DocPage, ROOT } from '../support/doc-page.ts'
 import { eventually, listen, startProcesses } from '../support/nodes.ts'
 import { isAlive, PROGRAM, spawnHearsay, spawnProgram } from '../support/programs.ts'
 import { itNeeds } from '../support/system.ts'
+import { warningsOf } from '../support/warnings.ts'
 
 const at = (cluster: LocalCluster, name: string) => cluster.connect(name, { discover: false, timeout: 60_000 })
 const linksOf = (cluster: LocalCluster) =>
@@ -134,10 +135,26 @@ it('hearsay local separates sides only at bars if there are any, as the demo doe
   expect(await carryOut({ name: 'partition', words: ['n1', 'n2', '|', 'n3'] }, group)).toContain('n1,n2 | n3')
 })
 
-it('warns about a duration after the name of a node', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  atEnd(() => warn.mockRestore())
-  const cluster = await startProcesses({ nodes: 1 })
-  await Reflect.apply(cluster.pause, cluster, ['n1', 100])
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('pause takes only the name of one node'))
+it('warns about calls that give another fault than the intended one', async () => {
+  const cluster = await startProcesses()
+  const warnings = await warningsOf(async () => {
+    await cluster.partition(['n3'])
+    await Reflect.apply(cluster.pause, cluster, ['n1', 100])
+    await cluster.start('n1')
+    await cluster.crash('n1')
+    await cluster.resume('n1')
+  })
+  expect(warnings).toEqual([
+    expect.stringContaining('also separates n1 and n2 from each other'),
+    expect.stringContaining('pause takes only the name of one node'),
+    expect.stringContaining('n1 is paused, so start has no effect'),
+    expect.stringContaining('n1 is down, so resume has no effect'),
+  ])
+})
+
+it('starts a node that has only just left', async () => {
+  const cluster = await startProcesses({ nodes: 2 })
+  await at(cluster, 'n2').admin.leave()
+  await cluster.start('n2')
+  expect(await linksOf(cluster)).toEqual([1, 1])
 })

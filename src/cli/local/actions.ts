@@ -1,7 +1,7 @@
 /** The actions of `hearsay local`. They run in the process that owns the nodes, and end when they have taken effect. */
 
 import { duration, listWords } from '../../diagnosis/words.ts'
-import { untilAllConverged, untilLinked, untilRecovered } from '../../local/group-waits.ts'
+import { startAndRecover, untilAllConverged, untilLinked, untilRecovered } from '../../local/group-waits.ts'
 import type { LocalNode } from '../../local/local-node.ts'
 import type { NodeGroup } from '../../local/node-group.ts'
 import { convergedTimeoutOf } from '../../local/test-cluster.ts'
@@ -43,8 +43,7 @@ export async function carryOut(action: LocalAction, group: NodeGroup): Promise<s
     }
     case 'start': {
       const node = onlyNode(action, group)
-      await node.start()
-      await untilRecovered(group)
+      await startAndRecover(group, node)
       return `${node.name} is ${node.state.kind}`
     }
     case 'converged': {

@@ -1,6 +1,6 @@
 /** The calls that simulated clusters share with local ones, and how a program learns of its mistakes. */
 
-import { expect, expectTypeOf, it, vi } from 'vitest'
+import { expect, expectTypeOf, it } from 'vitest'
 import {
   type Cluster,
   type SimulatedCluster,
@@ -8,7 +8,7 @@ import {
   simulate,
   type TestCluster,
 } from '../../../sim/index.ts'
-import { atEnd } from '../../support/cleanup.ts'
+import { warningsOf } from '../../support/warnings.ts'
 import { holds } from './simulate-setup.ts'
 
 async function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {
@@ -130,8 +130,30 @@ it.each([
   ['sleep', ['10s'], 'sleep needs a number'],
   ['partition', [['n1', 'n2'], ['n2']], 'n2 can be on one side only'],
 ] as const)('warns about %s with %j', async (call, args, words) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  atEnd(() => warn.mockRestore())
-  await onTwoNodes(async (cluster) => Reflect.apply(cluster[call], cluster, args))
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining(words))
+  const warnings = await warningsOf(() => onTwoNodes(async (cluster) => Reflect.apply(cluster[call], cluster, args)))
+  expect(warnings).toEqual([expect.stringContaining(words)])
+})
+
+it.each([
+  ['pause', 'start', ['hearsay: n1 is paused, so start has no effect: call resume']],
+  ['crash', 'resume', ['hearsay: n1 is down, so resume has no effect: call start']],
+  ['crash', 'pause', ['hearsay: n1 is down, so pause has no effect: call start']],
+  ['pause', 'resume', []],
+  ['crash', 'start', []],
+  ['crash', 'stop', []],
+] as const)('after %s, the warnings of %s are %j', async (first, second, expected) => {
+  const workload = async (cluster: SimulatedCluster): Promise<void> => {
+    await cluster[first]('n1')
+    await cluster[second]('n1')
+  }
+  expect(await warningsOf(() => onTwoNodes(workload))).toEqual(expected)
+})
+
+it.each([
+  [[['n3']], 1],
+  [[['n1', 'n2']], 0],
+  [[['n1'], ['n2'], ['n3']], 0],
+])('a partition of three nodes into %j has %i warnings', async (groups, count) => {
+  const workload = async (cluster: SimulatedCluster): Promise<void> => void cluster.partition(...groups)
+  expect(await warningsOf(() => holds({ nodes: 3, seconds: 0, workload }))).toHaveLength(count)
 })
