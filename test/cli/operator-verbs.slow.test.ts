@@ -84,6 +84,16 @@ describe('events', () => {
   })
 })
 
+it.each([
+  ['forget n2 n3', ['forget n2', 'forget n3']],
+  ['sync', ['sync n2', 'sync n3']],
+])('%s reaches every member although its reader has gone', async (line, commands) => {
+  host.peers = ['n2', 'n3'].map((name) => ({ ...MEMBER, name, linked: true }))
+  const outputFails = Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })
+  expect(await run([...line.split(' '), '--url', url], { outputFails })).toMatchObject({ code: 0 })
+  expect(host.commands).toEqual(commands)
+})
+
 describe('forget', () => {
   it.each(['dead', 'left'] as const)('forgets a member that is %s', async (status) => {
     host.peers = [{ ...MEMBER, status }]

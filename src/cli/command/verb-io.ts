@@ -6,7 +6,6 @@
 import { count } from '../../diagnosis/words.ts'
 import { EXIT } from '../io/exit-codes.ts'
 import type { Io } from '../io/io.ts'
-import { OutputGone } from '../io/output.ts'
 import { type Paint, painter, plain } from '../terminal/style.ts'
 import { reportFailure } from './failure.ts'
 
@@ -17,7 +16,10 @@ const ERASE_LINE = '\r\u001b[K'
 export interface VerbIo extends Io {
   /** The colours of standard output. */
   readonly paint: Paint
-  /** Prints lines of text, and objects as JSON. */
+  /**
+   * Prints lines of text, and objects as JSON. If the reader has gone, the verb continues, so `| head` changes neither its
+   * work nor its exit code. A listing that should end with its reader writes to `stdout` instead.
+   */
   print(...lines: readonly (string | object)[]): Promise<void>
   /** Prints `json` with --json, and otherwise the lines. */
   result(json: object, ...lines: readonly string[]): Promise<void>
@@ -49,7 +51,7 @@ export async function withVerbIo<R>(io: Io, isJson: boolean, work: (io: VerbIo) 
     paint: painter(stdout, io.env),
     async print(...lines) {
       clearProgress()
-      for (const line of lines) await stdout.line(line)
+      for (const line of lines) await stdout.report(line)
     },
     result: (json, ...lines) => own.print(...(isJson ? [json] : lines)),
     tell(line) {
@@ -82,21 +84,6 @@ export async function withVerbIo<R>(io: Io, isJson: boolean, work: (io: VerbIo) 
   const done = work(own).finally(clearProgress)
   await Promise.allSettled([done])
   return ends.reduceRight((before: Promise<R>, end) => before.finally(end), done)
-}
-
-/** For a verb that prints while it changes data, so that `| head` cannot end it half-way with exit code 0. */
-export function ignoringClosedOutput(io: VerbIo): VerbIo {
-  // The prompt closes the output to interrupt a verb.
-  const isAtPrompt = io.clients !== undefined
-  if (isAtPrompt) return io
-  const unlessGone = (error: unknown): void => {
-    if (!(error instanceof OutputGone)) throw error
-  }
-  return {
-    ...io,
-    print: (...lines) => io.print(...lines).catch(unlessGone),
-    result: (json, ...lines) => io.result(json, ...lines).catch(unlessGone),
-  }
 }
 
 /** Shows `read 35 % of 1,234 bytes`. */

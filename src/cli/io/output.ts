@@ -24,6 +24,16 @@ export class OutputGone extends OutputFailed {
   override readonly name: string = 'OutputGone'
 }
 
+/** The prompt has closed an output to end the verb that writes to it. */
+export class OutputInterrupted extends OutputGone {
+  override readonly name: string = 'OutputInterrupted'
+}
+
+function failureOf(error: NodeJS.ErrnoException): OutputFailed {
+  if (READER_GONE_CODES.has(error.code)) return new OutputGone(error)
+  return error instanceof OutputInterrupted ? error : new OutputFailed(error)
+}
+
 /**
  * On a terminal, control characters are escaped, even within JSON. Only `OWN_CONTROLS` pass through, so callers must
  * escape untrusted text with `plain` first.
@@ -38,7 +48,7 @@ export class Output {
     this.stream = stream
     this.isTerminal = isTerminal
     stream.on('error', (error: NodeJS.ErrnoException) => {
-      this.#error ??= READER_GONE_CODES.has(error.code) ? new OutputGone(error) : new OutputFailed(error)
+      this.#error ??= failureOf(error)
     })
   }
 
@@ -57,6 +67,16 @@ export class Output {
   /** Writes a text, or an object as JSON, and ends the line. */
   async line(content: string | object): Promise<void> {
     await this.write(`${typeof content === 'string' ? content : JSON.stringify(content)}\n`)
+  }
+
+  /** Like `line`, but drops the line if the reader has gone. Still rejects with `OutputInterrupted`. */
+  async report(content: string | object): Promise<void> {
+    try {
+      await this.line(content)
+    } catch (error) {
+      const isUnread = error instanceof OutputGone && !(error instanceof OutputInterrupted)
+      if (!isUnread) throw error
+    }
   }
 
   /** Resolves when all data is written, or when the output has failed. */

@@ -55,7 +55,7 @@ export const history: Verb = defineVerb({
       for await (const revision of leftOut.observe(listRevisions(client, prefix)))
         if (isSelected(selection, revision)) yield revision
     }
-    if (args.json) for await (const revision of selected()) await io.print(jsonOf(revision, args.codec))
+    if (args.json) for await (const revision of selected()) await io.stdout.line(jsonOf(revision, args.codec))
     else await printTable(selected(), args.codec, io)
     const slip = leftOut.warning(report.nowMs)
     if (slip !== undefined) io.warn(slip)
@@ -99,7 +99,7 @@ async function printTable(revisions: Revisions, codec: CodecName, io: VerbIo): P
   }
   let hasHead = false
   for await (const group of inGroups(rows(), GROUP_SIZE)) {
-    await io.print(
+    await io.stdout.line(
       headedTable([HEAD, ...group], io.paint)
         .slice(Number(hasHead))
         .join('\n'),

@@ -8,7 +8,6 @@ import { inBatches, Reverter } from '../../undo/reverter.ts'
 import { listRevisions } from '../../undo/revision-list.ts'
 import { undosOf } from '../../undo/undo.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
-import { ignoringClosedOutput } from '../command/verb-io.ts'
 import { AGREE_EXIT_CODES, AGREE_FLAG, CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
 import { confirmUnder } from '../history/confirmation.ts'
 import { gapWarnings, HISTORY_HINTS } from '../history/gap-warnings.ts'
@@ -61,7 +60,7 @@ export const revert: Verb = defineVerb({
     const clock = (): number => nowMs + performance.now() - startedMs
     const { agree, includeTouched } = args
     const reverter = new Reverter(client, { prefix, selection, report: atStart, clock, agree, includeTouched })
-    const outcome = new RevertOutcome(args, args.dryRun ? io : ignoringClosedOutput(io))
+    const outcome = new RevertOutcome(args, io)
     const leftOut = new LeftOut(selection)
     const plan = new RevertTally()
     const planned = new UndoSpool()
