@@ -683,8 +683,9 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     for (const call of calls) {
       const { code, stack } = await handleRequest(call).catch((error: HearsayError) => error)
       expect(code).toMatch(/BEHIND|CHANGED|ABORTED/)
-      // Browser bundles minify function names, so read them at run time.
-      expect(stack).toMatch(new RegExp(` ${loadProfile.name} .* ${handleRequest.name} `, 's'))
+      // Browser bundles minify function names, so read them at run time. They may then contain a `$`.
+      const [inner, outer] = [loadProfile, handleRequest].map(({ name }) => name.replaceAll('$', '[$]'))
+      expect(stack).toMatch(new RegExp(` ${inner} .* ${outer} `, 's'))
     }
   })
 
