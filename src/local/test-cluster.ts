@@ -66,8 +66,10 @@ export interface NodeContents {
 }
 
 export function unknownNode(name: unknown, names: readonly string[]): HearsayError {
-  if (typeof name === 'string') return invalidArgument(`unknown node ${name}; known nodes: ${names.join(', ')}`)
-  return invalidArgument(`expected the name of one node, such as 'n1', not ${JSON.stringify(name)}`)
+  const quoted = JSON.stringify(name)
+  if (typeof name !== 'string') return invalidArgument(`expected the name of one node, such as 'n1', not ${quoted}`)
+  const isOneWord = /^\S+$/.test(name)
+  return invalidArgument(`unknown node ${isOneWord ? name : quoted}; known nodes: ${names.join(', ')}`)
 }
 
 /** `crash('n1', 'n2')` or `pause('n1', 500)` would silently test another fault than the intended one. */
