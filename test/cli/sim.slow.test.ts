@@ -1,6 +1,6 @@
 /** `hearsay sim` selects faults, and reports, reduces and replays a failure. */
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../sim/plan/plan-text.ts'
@@ -63,6 +63,22 @@ describe('sim replay', () => {
     expect(JSON.parse((await run(replay)).stderr).warning.message).toContain('plan.json.replaced')
     expect(await run(replay)).toMatchObject({ code: 0, stderr: '' })
     expect(readFileSync(`${file}.replaced`, 'utf8')).toBe('edited')
+  })
+
+  it('writes the plan with a warning if it cannot keep a copy of the former one', async () => {
+    const file = join(newFolder(), 'plan.json')
+    writeFileSync(file, 'edited')
+    mkdirSync(`${file}.replaced`)
+    const { code, stderr } = await run(['sim', 'replay', '3', '--seconds', '1', '--nodes', '2', '--plan', file])
+    expect(code).toBe(0)
+    expect(stderr).toContain('could not be kept')
+    expect(parsePlan(readFileSync(file, 'utf8')).seed).toBe(3)
+  })
+
+  it.each(['--plan', '--report', '--shrink'])('names %s if its value is empty', async (flag) => {
+    const { code, stderr } = await run(['sim', 'replay', '3', flag, ''])
+    expect(code).toBe(2)
+    expect(stderr).toContain(`${flag} needs a file name`)
   })
 
   it('repeats the run of a seed, and of the plan that it wrote', async () => {
