@@ -56,9 +56,16 @@ export class Relays extends SceneChecker implements Checker {
     const clockEffectMs = Math.min(CLOCK_EFFECT_MS_MAX, Math.max(...offsetsMs) - Math.min(...offsetsMs))
     for (const { node, replica } of serving(shops)) {
       const stalenessMs = replica.stalenessMs(node.now())
-      if (stalenessMs === undefined || stalenessMs > STALENESS_MS_MAX + clockEffectMs)
+      const limitMs = STALENESS_MS_MAX + clockEffectMs + this.#recentJumpMs(node)
+      if (stalenessMs === undefined || stalenessMs > limitMs)
         throw this.broken(`all faults are over, but the staleness of ${node.name} is ${stalenessMs ?? 'unknown'} ms`)
     }
+  }
+
+  /** A jump ahead looks like a suspension of the machine, so it adds to the staleness until new heartbeats arrive. */
+  #recentJumpMs({ clock: { jumpAhead } }: SimNode): number {
+    const isRecent = jumpAhead !== undefined && this.scene.world.nowMs - jumpAhead.atMs < STALENESS_MS_MAX
+    return isRecent ? jumpAhead.byMs : 0
   }
 
   *#checkSpread({ name, host }: SimNode, nodes: readonly SimNode[]): Generator<number, void> {
