@@ -1,7 +1,7 @@
 /** An undo makes nothing worse, and says what it does. The scenario `reverts` covers races and faults. */
 
 import { describe, expect, it } from 'vitest'
-import { eventually, startClient, startNode, startVoter } from '../support/nodes.ts'
+import { eventually, startClient, startNode, startProcesses, startVoter } from '../support/nodes.ts'
 import { ends } from './command.ts'
 import { at, contents, linesOf, mark, RECORDING } from './history-setup.ts'
 
@@ -187,4 +187,18 @@ it('import --missing-only completes a map as it advises, and keeps newer fields'
   await at(node, `import --missing-only ${/continue with (.*)/.exec(stderr)?.[1]}`, { stdin })
   expect(await catalog.size()).toBe(400)
   expect(await catalog.get('f0')).toBe('newer')
+})
+
+it.each(['import', 'import --missing-only'])('%s at two nodes at once does not double a counter', async (line) => {
+  const cluster = await startProcesses({ nodes: 2 })
+  const stdin = JSON.stringify({ key: 'stock', type: 'counter', value: 50 })
+  const stock = cluster.connect('n1').counter('stock')
+  await cluster.partition(['n1'], ['n2'])
+  for (const url of cluster.urls) {
+    await at({ url }, line, { stdin })
+    await stock.add(-1)
+  }
+  await cluster.heal()
+  await cluster.converged()
+  expect(await stock.get()).toBe(48)
 })

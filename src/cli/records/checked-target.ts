@@ -127,7 +127,7 @@ export function completeFlag(key: string): string {
   return `--complete${key.startsWith('-') ? '=' : ' '}${quoteWord(key)}`
 }
 
-/** A record is a plain put, or a delete that the elements of a merged value follow. */
+/** A record begins with the put of a plain value or counter, or with a delete that elements follow. */
 function beginsRecord(operation: Operation): boolean {
   return operation.type === 'del' || (operation.type === 'put' && !('element' in operation))
 }

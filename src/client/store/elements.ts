@@ -58,6 +58,12 @@ export function replacement(
   elements: Elements,
   { ttl, ifVersion }: { readonly ttl?: number | undefined; readonly ifVersion?: BatchDelete['ifVersion'] },
 ): readonly (readonly Operation[])[] {
+  const total = elements.get('')
+  if (total !== undefined) {
+    // The total is put, because the increments of two concurrent imports would add up. Adding 0 makes it a counter.
+    const setTotal: Operation = { type: 'put', key, value: RAW_CONTENT.encode(total), ttl, ifVersion }
+    return [[setTotal, { type: 'put', key, value: NO_BYTES, element: '', by: 0 }]]
+  }
   const puts = Array.from(elements, ([element, content]): ElementPut<Uint8Array> => {
     // Two restored copies of a score must not add up.
     const by = typeof content === 'number' && typeOf(element) !== 'ranking' ? content : undefined
