@@ -1,6 +1,8 @@
 /** An undo makes nothing worse, and says what it does. The scenario `reverts` covers races and faults. */
 
 import { describe, expect, it } from 'vitest'
+import { replacement } from '../../src/client/store/elements.ts'
+import { bytes } from '../../src/index.ts'
 import { eventually, startClient, startNode, startProcesses, startVoter } from '../support/nodes.ts'
 import { ends } from './command.ts'
 import { at, contents, linesOf, mark, RECORDING } from './history-setup.ts'
@@ -201,4 +203,26 @@ it.each(['import', 'import --missing-only'])('%s at two nodes at once does not d
   await cluster.heal()
   await cluster.converged()
   expect(await stock.get()).toBe(48)
+})
+
+it.each([
+  ...[0, 5, -4, 0.1, 1e21].map((value) => ({ key: 'stock', type: 'counter', value })),
+  { key: 'stock', type: 'map', value: { milk: 5 }, counted: ['milk'] },
+])('import with msgpack preserves the type and total of %j', async (record) => {
+  const node = await startNode()
+  await node.set('stock').add('former')
+  await at(node, 'import --codec msgpack', { stdin: JSON.stringify(record) })
+  expect(linesOf(await at(node, 'export --codec msgpack'))).toEqual([record])
+})
+
+it('a restored counter replaces only the version that the user has seen', async () => {
+  const node = await startNode()
+  const store = node.sub('', bytes)
+  const total = new Map([['', 50]])
+  await node.counter('stock').add(1)
+  const ifAbsent = replacement('stock', total, { ifVersion: null }).flat()
+  await expect(store.batch(ifAbsent)).rejects.toMatchObject({ code: 'ERR_VERSION_CHANGED' })
+  const seen = await node.getEntry('stock')
+  await store.batch(replacement('stock', total, { ifVersion: seen?.version }).flat())
+  expect(await node.counter('stock').get()).toBe(50)
 })

@@ -65,7 +65,8 @@ export function replacement(
     return [[setTotal, { type: 'put', key, value: NO_BYTES, element: '', by: 0 }]]
   }
   const puts = Array.from(elements, ([element, content]): ElementPut<Uint8Array> => {
-    // Two restored copies of a score must not add up.
+    // Two restored copies of a score must not add up. An incremented field cannot be put like a total: nodes would
+    // return its text, and the codec `msgpack` would read 5 as 53.
     const by = typeof content === 'number' && typeOf(element) !== 'ranking' ? content : undefined
     return { type: 'put', key, value: by === undefined ? RAW_CONTENT.encode(content) : NO_BYTES, element, by }
   })
