@@ -75,6 +75,7 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
     { scenario: undefined, seed: 270700040, shortMemory: false, event: 'a restart on a disk without any space' },
     { scenario: 'moving-agreed', seed: 270700002, shortMemory: false, event: 'two idle nodes that redial their seeds' },
     { scenario: undefined, seed: 72301949, shortMemory: false, event: 'a shop that follows its fast clock late' },
+    { scenario: 'brief-meetings', seed: 72301948, shortMemory: false, event: 'two voters that resume one handover' },
     { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },
     { scenario: 'moving-elections', seed: 2647, shortMemory: false, event: 'a leave whose log gets no more records' },
     {

@@ -26,14 +26,22 @@ import { isNewer } from '../base/promises.ts'
 const NEVER = Number.NEGATIVE_INFINITY
 /** How long a free lease is reserved for the candidate to which it was offered, as a fraction of the lease time. */
 const RESERVATION_SHARE = 1 / 20
+/** A distant candidate gets this many round trips to answer instead. */
+const RESERVATION_ROUND_TRIPS = 2
+/** A measured round trip may include a pause, so a reservation lasts at most this fraction of the lease time. */
+const RESERVATION_SHARE_MAX = 1 / 3
 
 /** A waiting candidate retries every third of the lease time. It is dropped from the queue after missing two retries. */
 const WAITING_SHARE = 2 / 3
 
-interface Waiting {
+/** A candidate's place in the queues. */
+interface Place {
   readonly node: string
   readonly candidate: number
   readonly ticket: number
+}
+
+interface Waiting extends Place {
   readonly untilMs: number
 }
 
@@ -60,8 +68,8 @@ interface Lease {
   /** Attempts that split the votes of the previous list, one of which may hold the lease. There is never exactly one. */
   rivals: readonly Rival[]
   readonly queue: Waiting[]
-  /** Candidates with a later ticket wait until the reservation has ended. */
-  reservedTicket: number
+  /** Candidates with a later place wait until the reservation has ended. */
+  reservedFor: Place | undefined
   reservedUntilMs: number
 }
 
@@ -274,10 +282,11 @@ export class Voter {
     if (lease.attempt !== attempt) {
       // The rule `exclusive`.
       const isHeld = nowMs < lease.untilMs
+      const place = { node: from, candidate, ticket: hold.ticket }
       // On a slow line, the answer to an offer arrives after the next offer. It must still win, or nobody ever would.
-      const isReserved = nowMs < lease.reservedUntilMs && hold.ticket > lease.reservedTicket
+      const isReserved = nowMs < lease.reservedUntilMs && precedes(lease.reservedFor, place)
       if (isHeld || isReserved) {
-        enqueue(lease, { node: from, candidate, ticket: hold.ticket, untilMs: nowMs + leaseMs * WAITING_SHARE })
+        enqueue(lease, { ...place, untilMs: nowMs + leaseMs * WAITING_SHARE })
         this.#refuse(from, hold, { ...lease, untilMs: isHeld ? lease.untilMs : lease.reservedUntilMs }, nowMs)
         return
       }
@@ -349,9 +358,15 @@ export class Voter {
     const first = lease.queue.reduce<Waiting | undefined>(earlier, undefined)
     if (first === undefined) return
     leaveQueue(lease, first.node, first.candidate)
-    lease.reservedTicket = first.ticket
-    lease.reservedUntilMs = nowMs + lease.leaseMs * RESERVATION_SHARE
+    lease.reservedFor = first
+    lease.reservedUntilMs = nowMs + this.#reservationMs(first.node, lease)
     this.#ports.send(first.node, { kind: 'free', name, candidate: first.candidate, seat: this.seat })
+  }
+
+  /** If it ended before the answer, a nearer candidate would take the vote back, and the votes could stay split forever. */
+  #reservationMs(node: string, { leaseMs }: Lease): number {
+    const answerMs = RESERVATION_ROUND_TRIPS * (this.#ports.roundTripOf(node) ?? 0)
+    return Math.min(Math.max(answerMs, leaseMs * RESERVATION_SHARE), leaseMs * RESERVATION_SHARE_MAX)
   }
 
   /** Discards the names that have no saved state and are no longer in use. */
@@ -414,13 +429,20 @@ function newLease(number: number): Lease {
     untilMs: NEVER,
     rivals: [],
     queue: [],
-    reservedTicket: 0,
+    reservedFor: undefined,
     reservedUntilMs: NEVER,
   }
 }
 
+/** Tickets are timestamps, and may be equal. All voters must use the same order, or their votes would stay split. */
+function precedes(one: Place | undefined, other: Place): boolean {
+  if (one === undefined) return false
+  if (one.ticket !== other.ticket) return one.ticket < other.ticket
+  return one.node === other.node ? one.candidate < other.candidate : one.node < other.node
+}
+
 function earlier(one: Waiting | undefined, other: Waiting): Waiting {
-  return one === undefined || other.ticket < one.ticket ? other : one
+  return one === undefined || precedes(other, one) ? other : one
 }
 
 function enqueue(lease: Lease, waiting: Waiting): void {
