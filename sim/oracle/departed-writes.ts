@@ -4,6 +4,7 @@ import type { Member } from '../../src/core/membership/member-table.ts'
 import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
+import { getOrInsert } from '../get-or-insert.ts'
 
 interface Holder {
   readonly node: SimNode
@@ -14,18 +15,22 @@ interface Holder {
 
 export class DepartedWrites {
   readonly #holders = new Map<OriginId, readonly Holder[]>()
-  /** Forgotten run → the replicas in which it was a member at that moment → the names of all their members then. */
-  readonly #witnesses = new Map<OriginId, WeakMap<Replica, ReadonlySet<string>>>()
+  /** Forgotten run → the replicas in which it was a member at that moment → the runs of all their members then. */
+  readonly #witnesses = new Map<OriginId, WeakMap<Replica, readonly OriginId[]>>()
+  /** Forgotten run → the nodes that have forgotten it. */
+  readonly #forgottenBy = new Map<OriginId, Set<SimNode>>()
 
-  /** `by` has just forgotten the run. Only the first call for each run counts. */
+  /** `by` has just forgotten the run. The first call for a run determines who has its writes. */
   forgotten(run: OriginId, by: SimNode, nodes: readonly SimNode[]): void {
+    getOrInsert(this.#forgottenBy, run, () => new Set()).add(by)
     if (this.#holders.has(run)) return
     const holders: Holder[] = []
-    const witnesses = new WeakMap<Replica, ReadonlySet<string>>()
+    const witnesses = new WeakMap<Replica, readonly OriginId[]>()
     for (const node of nodes) {
       const replica = node.host?.replica
       if (replica === undefined || (node !== by && !replica.members.isCurrent(run))) continue
-      witnesses.set(replica, new Set([...replica.members.values()].map(({ name }) => name)))
+      const memberRuns = Array.from(replica.members.values(), ({ heartbeat }) => heartbeat.origin)
+      witnesses.set(replica, memberRuns)
       holders.push({ node, run: replica.origin, time: replica.pendingRecords.coverage.latestWrites.get(run) })
     }
     this.#holders.set(run, holders)
@@ -42,8 +47,14 @@ export class DepartedWrites {
     })
   }
 
-  /** Whether the replica had a member of this name when the cluster began to forget the run. */
-  hadMember(replica: Replica, origin: OriginId, name: string): boolean {
-    return this.#witnesses.get(origin)?.get(replica)?.has(name) === true
+  /**
+   * Whether the replica had this member when the cluster began to forget `origin`. An earlier run of its name counts too,
+   * unless the node has since forgotten that run.
+   */
+  hadMember(node: SimNode, replica: Replica, origin: OriginId, { name, heartbeat }: Member): boolean {
+    const memberRuns = this.#witnesses.get(origin)?.get(replica) ?? []
+    const earlier = memberRuns.find((run) => nameOf(run) === name)
+    if (earlier === undefined) return false
+    return earlier === heartbeat.origin || this.#forgottenBy.get(earlier)?.has(node) !== true
   }
 }

@@ -76,6 +76,7 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
     { scenario: 'moving-agreed', seed: 270700002, shortMemory: false, event: 'two idle nodes that redial their seeds' },
     { scenario: undefined, seed: 72301949, shortMemory: false, event: 'a shop that follows its fast clock late' },
     { scenario: 'brief-meetings', seed: 72301948, shortMemory: false, event: 'two voters that resume one handover' },
+    { scenario: 'away', seed: 143899655, shortMemory: false, event: 'a new node with the name of a forgotten one' },
     { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },
     { scenario: 'moving-elections', seed: 2647, shortMemory: false, event: 'a leave whose log gets no more records' },
     {

@@ -130,7 +130,7 @@ export class Staleness extends SceneChecker implements Checker {
     if (isDueAnyway || this.scene.plan.stalenessFrom !== undefined) return false
     const holders = this.#departed.holdersAt(replica, origin, time)
     return holders.every(
-      ({ name, knownMs }) => knownMs >= sinceMonoMs && !this.#departed.hadMember(replica, origin, name),
+      (holder) => holder.knownMs >= sinceMonoMs && !this.#departed.hadMember(node, replica, origin, holder),
     )
   }
 
