@@ -2,12 +2,15 @@
 
 import { nameOf } from '../../src/core/model/origin.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
+import type { Replica } from '../../src/core/replica.ts'
 
-/** The enclosed message, if the input is an envelope for the run `own`. */
-export function openedInput(input: Input, own: string): Input | undefined {
-  if (input.kind !== 'message' || input.message.body.kind !== 'envelope') return undefined
+/** The enclosed message, if the input is an envelope for this run. By the rule `current`, it is lost if its author has a link. */
+export function openedInput(input: Input, receiver: Pick<Replica, 'origin' | 'linked'> | undefined): Input | undefined {
+  if (receiver === undefined || input.kind !== 'message' || input.message.body.kind !== 'envelope') return undefined
   const { to, message } = input.message.body
-  return to.includes(own) ? { kind: 'message', from: nameOf(message.heartbeat.origin), message } : undefined
+  const author = nameOf(message.heartbeat.origin)
+  const isOpened = to.includes(receiver.origin) && !receiver.linked.has(author)
+  return isOpened ? { kind: 'message', from: author, message } : undefined
 }
 
 /** Replaces the envelopes of a node's own messages. Those that it passes on for others stay closed. */
