@@ -7,6 +7,7 @@
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { Value } from '../../../src/core/values/value.ts'
+import { IDLE_FLUSH_MS } from '../../../src/host/disk/log-flushes.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
@@ -19,6 +20,8 @@ const SWEPT_MS = 13_000
  * notices the removals only at the next visit, and so may need two more visits afterwards.
  */
 const VISITED_MS = 6_000
+/** The last wait of a marker writes nothing, so the nodes turn idle. They need two flushes to confirm a stable time. */
+const IDLE_WAIT_MS = 2 * IDLE_FLUSH_MS
 /** A value may still expire while its delete marker waits, and then needs another sweep, ms. */
 const AWAITED_MS_MAX = 3 * SWEPT_MS
 
@@ -85,7 +88,7 @@ export class SweptMarkers {
     const removalMs = this.#removalsMs.get(value.key) ?? 0
     if (nowMs - this.#settledMs < SWEPT_MS || nowMs - removalMs < VISITED_MS) return false
     // A node over its backlog budget removes hidden entries early, so the marker's last wait may outlast those removals.
-    return changedMsOf(value) <= node.readMs() - SWEPT_MS - VISITED_MS
+    return changedMsOf(value) <= node.readMs() - SWEPT_MS - VISITED_MS - IDLE_WAIT_MS
   }
 
   /** Whether a clock that was ahead wrote the value, and true time is not yet `SWEPT_MS` past that write. */
