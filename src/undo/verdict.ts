@@ -109,7 +109,11 @@ function counterGoal(undo: Undo, { amount, isFromOneNode }: LostCount, target: K
   if (!Number.isFinite(total)) return { reason: CHANGED_SINCE }
   // The rule `exact`: a put or a delete would cancel increments that have arrived since the read.
   const isIdle = current.kind === 'absent' || isSameWrite(entry, version)
-  if (isIdle && total === 0 && target.kind === 'absent') return { to: ABSENT }
+  const hasNoIncrements = isIdle && isNegligible(total - countOf(target), target, latest)
+  // An addition would turn any other value into a counter, and a huge one would round the old total away.
+  const isTooLarge = Math.abs(amount) > Number.MAX_SAFE_INTEGER
+  if (hasNoIncrements && (target.kind !== 'counter' || isTooLarge)) return { to: target }
+  if (isTooLarge) return { reason: CHANGED_SINCE }
   if (canRevertCounters) return { to, amount }
   return isIdle ? { to } : { reason: REASONS.olderNode }
 }

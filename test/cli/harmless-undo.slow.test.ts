@@ -226,3 +226,17 @@ it('a restored counter replaces only the version that the user has seen', async 
   await store.batch(replacement('stock', total, { ifVersion: seen?.version }).flat())
   expect(await node.counter('stock').get()).toBe(50)
 })
+
+it.each([
+  [{ key: 'shop/k', value: 7 }, 100],
+  [{ key: 'shop/k', value: 19.99 }, 100],
+  [{ key: 'shop/k', value: 7 }, 1e18],
+  [{ key: 'shop/k', type: 'counter', value: 7 }, 1e18],
+])('a revert restores %j exactly after the import of a counter of %d', async (record, value) => {
+  const node = await startNode(RECORDING)
+  await at(node, 'import', { stdin: JSON.stringify(record) })
+  const since = await mark()
+  await at(node, 'import', { stdin: JSON.stringify({ key: 'shop/k', type: 'counter', value }) })
+  for (const _ of [1, 2]) await at(node, `revert shop/ --since ${since} --yes`)
+  expect(linesOf(await at(node, 'export shop/'))).toEqual([record])
+})
