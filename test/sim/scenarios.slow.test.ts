@@ -79,6 +79,7 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
     { scenario: 'away', seed: 143899655, shortMemory: false, event: 'a new node with the name of a forgotten one' },
     { scenario: 'agreed', seed: 143899678, shortMemory: false, event: 'a relayed release that a new link discards' },
     { scenario: 'combined', seed: 143899641, shortMemory: false, event: 'a marker that waits for idle nodes' },
+    { scenario: 'elections', seed: 143899739, shortMemory: false, event: 'a voter that is replaced in a new cluster' },
     { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },
     { scenario: 'moving-elections', seed: 2647, shortMemory: false, event: 'a leave whose log gets no more records' },
     {
