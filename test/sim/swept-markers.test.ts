@@ -7,7 +7,7 @@ import { Ledger } from '../../sim/oracle/ledger.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 
 /** Late enough that the marker has no other reason to stay. */
-const LAST_REMOVAL_MS = 25_000
+const LAST_REMOVAL_MS = 45_000
 
 function findingAfter(sinceLastRemovalMs: number): string | undefined {
   const bench = ReplicaBench.ready('a', { replica: { smallValueEntriesMax: 0 } })
@@ -19,8 +19,8 @@ function findingAfter(sinceLastRemovalMs: number): string | undefined {
   const valueLedger = { keys: new Set(['map']) }
   const markers = new SweptMarkers({ world, nodes, valueLedger, ledger: new Ledger() } as unknown as Scene)
   markers.settled()
-  markers.finish()
   world.nowMs = LAST_REMOVAL_MS
+  markers.finish()
   vi.spyOn(bench.replica.values.families, 'endedRowOf').mockReturnValueOnce(0)
   markers.sample()
   world.nowMs += sinceLastRemovalMs
