@@ -21,6 +21,10 @@ export interface LostCount {
   readonly wasCounter: boolean
   /** Whether one node accepted all of them. Otherwise two may have taken the same amount. */
   readonly isFromOneNode: boolean
+  /** Whether each began with the value that the previous one had left, so that no increment lies between them. */
+  readonly isUnbroken: boolean
+  /** Whether a value was so large that `amount` may be wrong by whole numbers. */
+  readonly isTooLarge: boolean
 }
 
 export type Obstacle = 'reverted' | 'movedIn' | 'beyondRetention'
@@ -42,7 +46,7 @@ export interface Undo {
   readonly lostCount: LostCount | undefined
 }
 
-const NO_COUNT: LostCount = { amount: 0, wasCounter: false, isFromOneNode: true }
+const NO_COUNT: LostCount = { amount: 0, wasCounter: false, isFromOneNode: true, isUnbroken: true, isTooLarge: false }
 
 /** Yields an undo for each key with a selected change. The memory does not depend on the number of revisions. */
 export async function* undosOf(
@@ -160,6 +164,8 @@ class Series {
       amount: known.amount + amount,
       wasCounter: known.wasCounter || before.kind === 'counter' || after.kind === 'counter',
       isFromOneNode: known.isFromOneNode && nameOf(version.origin) === nameOf(this.#head.latest.version.origin),
+      isUnbroken: known.isUnbroken && isSameValue(after, this.#newer?.before ?? after),
+      isTooLarge: known.isTooLarge || Math.abs(amount) > Number.MAX_SAFE_INTEGER,
     }
   }
 }

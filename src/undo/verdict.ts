@@ -92,28 +92,32 @@ function keepsIncrements({ wasCounter }: LostCount, target: KeyState, latest: Ke
   return wasCounter && isSameValue(latest, current)
 }
 
-function counterGoal(undo: Undo, { amount, isFromOneNode }: LostCount, target: KeyState, situation: Situation): Goal {
+function counterGoal(undo: Undo, lostCount: LostCount, target: KeyState, situation: Situation): Goal {
+  const { amount, isFromOneNode, isUnbroken, isTooLarge } = lostCount
   const { current, entry, includeTouched, canRevertCounters } = situation
   const { after: latest, version } = undo.latest
   const total = countOf(current) + amount
   const expiring = target.kind === 'absent' ? current : target
   const isTouched = !isSameExpiry(latest, current) && !isSameExpiry(expiring, current)
   if (isTouched && !includeTouched) return { reason: REASONS.touched }
+  const isIdle = current.kind === 'absent' || isSameWrite(entry, version)
+  const hasNoIncrements = isIdle && isUnbroken && isSameValue(latest, current)
+  // An addition would turn any other value into a counter, and a huge one would round the old total away.
+  const isPutBack = hasNoIncrements && (target.kind !== 'counter' || isTooLarge)
+  if (isTooLarge && !isPutBack)
+    return { reason: 'cannot be restored: this counter has been too large to count exactly' }
   const { expiresAt } = expiring
   const to: KeyState = { kind: 'counter', value: Buffer.from(String(total)), expiresAt }
   const isMissing = current.kind === 'absent' && target.kind !== 'absent'
-  if (isNegligible(amount, target, latest) && isSameExpiry(to, current) && !isMissing) return 'unchanged'
+  const hasOldTotal = isPutBack ? isSameValue(target, current) : isNegligible(amount, target, latest)
+  if (hasOldTotal && isSameExpiry(to, current) && !isMissing) return 'unchanged'
   if (!isFromOneNode) return { reason: 'cannot be restored: several nodes have set or deleted this counter' }
   if (undo.mayMissChanges && !isSameValue(latest, current))
     return { reason: 'changed since, and the history has a gap in which the counter may have been set' }
   if (!Number.isFinite(total)) return { reason: CHANGED_SINCE }
+  if (isPutBack) return { to: target }
   // The rule `exact`: a put or a delete would cancel increments that have arrived since the read.
-  const isIdle = current.kind === 'absent' || isSameWrite(entry, version)
-  const hasNoIncrements = isIdle && isNegligible(total - countOf(target), target, latest)
-  // An addition would turn any other value into a counter, and a huge one would round the old total away.
-  const isTooLarge = Math.abs(amount) > Number.MAX_SAFE_INTEGER
-  if (hasNoIncrements && (target.kind !== 'counter' || isTooLarge)) return { to: target }
-  if (isTooLarge) return { reason: CHANGED_SINCE }
+  if (isIdle && total === 0 && target.kind === 'absent') return { to: ABSENT }
   if (canRevertCounters) return { to, amount }
   return isIdle ? { to } : { reason: REASONS.olderNode }
 }

@@ -227,16 +227,33 @@ it('a restored counter replaces only the version that the user has seen', async 
   expect(await node.counter('stock').get()).toBe(50)
 })
 
+const importCounter = (node: { url: string }, value: number) =>
+  at(node, 'import', { stdin: JSON.stringify({ key: 'shop/k', type: 'counter', value }) })
+
 it.each([
-  [{ key: 'shop/k', value: 7 }, 100],
-  [{ key: 'shop/k', value: 19.99 }, 100],
-  [{ key: 'shop/k', value: 7 }, 1e18],
-  [{ key: 'shop/k', type: 'counter', value: 7 }, 1e18],
-])('a revert restores %j exactly after the import of a counter of %d', async (record, value) => {
+  [{ key: 'shop/k', value: 7 }, [100]],
+  [{ key: 'shop/k', value: 19.99 }, [100]],
+  [{ key: 'shop/k', value: 19.99 }, [5, 1e6]],
+  [{ key: 'shop/k', value: 7 }, [100, 1e18]],
+  [{ key: 'shop/k', value: 7 }, [1e18, 5]],
+  [{ key: 'shop/k', type: 'counter', value: 7 }, [1e18]],
+])('a revert that runs twice restores %j exactly after imports of the totals %j', async (record, totals) => {
   const node = await startNode(RECORDING)
   await at(node, 'import', { stdin: JSON.stringify(record) })
   const since = await mark()
-  await at(node, 'import', { stdin: JSON.stringify({ key: 'shop/k', type: 'counter', value }) })
+  for (const total of totals) await importCounter(node, total)
   for (const _ of [1, 2]) await at(node, `revert shop/ --since ${since} --yes`)
   expect(linesOf(await at(node, 'export shop/'))).toEqual([record])
+})
+
+it('a revert skips a counter whose increments a huge total would round away', async () => {
+  const node = await startNode(RECORDING)
+  await node.counter('shop/k').add(7)
+  const since = await mark()
+  await node.put('shop/k', 100)
+  await node.counter('shop/k').add(500)
+  await importCounter(node, 1e18)
+  const { stdout, stderr } = await at(node, `revert shop/ --since ${since} --yes`)
+  expect(stdout + stderr).toContain('too large to count exactly')
+  expect(await node.get('shop/k')).toBe(1e18)
 })
