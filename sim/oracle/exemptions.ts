@@ -72,7 +72,7 @@ const TEXTS = {
   votersReplacedByOperator:
     'a list of voters is not checked, because an operator has given one of its seats to another node',
   replacementAwaitsOldLeases:
-    'calls wait for a node that has replaced a voter within 78 s of concurrent first lists, because another is absent',
+    'calls wait for a node that has replaced a voter within 78 s of the first list, because another is absent',
   votersNamedApart:
     'nodes disagree about the first voters, because operators named different ones in a run without agreed calls',
   firstVoterAwaitsSeed:

@@ -259,9 +259,11 @@ export class Recovery extends SceneChecker {
    */
   #mayAwaitReplacement(): boolean {
     const { world } = this.scene
-    if (this.#absent === undefined) return false
+    const absent = this.#absent
+    if (absent === undefined) return false
     const isAnySilent = [...serving(this.#present)].some(({ node, replica: { voting } }) => {
-      if (!this.#replacements.has(node.name) || !voting.isVoter(node.name)) return false
+      const isNeeded = voting.isVoter(node.name) && voting.isVoter(absent.name)
+      if (!isNeeded || !this.#replacements.has(node.name)) return false
       const listAgeMs = SIM_EPOCH_MS + world.nowMs - unixMsFromHlc(voting.election.seats.epoch)
       return listAgeMs < SILENCE_MS && voting.election.votingIncarnation(node.now().monoMs) === undefined
     })

@@ -23,7 +23,7 @@ const VISITED_MS = 6_000
 /** The last wait of a marker writes nothing, so the nodes turn idle. They need two flushes to confirm a stable time. */
 const IDLE_WAIT_MS = 2 * IDLE_FLUSH_MS
 /** A value may still expire while its delete marker waits, and then needs another sweep, ms. */
-const AWAITED_MS_MAX = 3 * SWEPT_MS
+const AWAITED_MS_MAX = 3 * SWEPT_MS + IDLE_WAIT_MS
 
 export class SweptMarkers {
   readonly #scene: Scene
