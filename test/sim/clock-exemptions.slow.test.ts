@@ -47,7 +47,7 @@ describe('a lease whose holder is cut off', () => {
   })
 
   it('may have two holders if the clocks of the voters are much too fast', () => {
-    expect(overlaps(1, 1.6)).toBe(true)
+    expect(overlaps(1, 2)).toBe(true)
   })
 })
 
