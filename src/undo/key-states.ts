@@ -23,9 +23,14 @@ export function countOf(state: KeyState): number {
   return text?.trim() ? Number(text) : Number.NaN
 }
 
-/** Whether the amount is a rounding error beside these numbers. */
-export function isNegligible(amount: number, one: KeyState, other: KeyState): boolean {
-  return Math.abs(amount) <= COUNT_TOLERANCE * Math.max(Math.abs(countOf(one)), Math.abs(countOf(other)))
+/** The larger of two counts, without its sign. */
+export function magnitudeOf(one: KeyState, other: KeyState): number {
+  return Math.max(Math.abs(countOf(one)), Math.abs(countOf(other)))
+}
+
+/** Whether the amount is a rounding error beside a number of this magnitude. */
+export function isNegligible(amount: number, magnitude: number): boolean {
+  return Math.abs(amount) <= COUNT_TOLERANCE * magnitude
 }
 
 export function hasExpired({ expiresAt }: KeyState, nowMs: number): boolean {

@@ -160,12 +160,13 @@ class Series {
     const known = this.#lostCount
     const amount = countOf(before) - countOf(after)
     if (known === undefined || !Number.isFinite(amount) || hasExpired(after, this.#report.nowMs)) return undefined
+    const sum = known.amount + amount
     return {
-      amount: known.amount + amount,
+      amount: sum,
       wasCounter: known.wasCounter || before.kind === 'counter' || after.kind === 'counter',
       isFromOneNode: known.isFromOneNode && nameOf(version.origin) === nameOf(this.#head.latest.version.origin),
       isUnbroken: known.isUnbroken && isSameValue(after, this.#newer?.before ?? after),
-      isTooLarge: known.isTooLarge || Math.abs(amount) > Number.MAX_SAFE_INTEGER,
+      isTooLarge: known.isTooLarge || Math.max(Math.abs(amount), Math.abs(sum)) > Number.MAX_SAFE_INTEGER,
     }
   }
 }

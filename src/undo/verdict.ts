@@ -3,7 +3,7 @@
 import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
 import { type Entry, isSameWrite } from '../core/model/entry.ts'
 import type { Change } from '../core/model/write-request.ts'
-import { countOf, hasExpired, isNegligible, isSameExpiry, isSameValue, kindWords } from './key-states.ts'
+import { countOf, hasExpired, isNegligible, isSameExpiry, isSameValue, kindWords, magnitudeOf } from './key-states.ts'
 import type { LostCount, Undo } from './undo.ts'
 
 export interface Restoration {
@@ -109,7 +109,7 @@ function counterGoal(undo: Undo, lostCount: LostCount, target: KeyState, situati
   const { expiresAt } = expiring
   const to: KeyState = { kind: 'counter', value: Buffer.from(String(total)), expiresAt }
   const isMissing = current.kind === 'absent' && target.kind !== 'absent'
-  const hasOldTotal = isPutBack ? isSameValue(target, current) : isNegligible(amount, target, latest)
+  const hasOldTotal = isPutBack ? isSameValue(target, current) : isNegligible(amount, magnitudeOf(target, latest))
   if (hasOldTotal && isSameExpiry(to, current) && !isMissing) return 'unchanged'
   if (!isFromOneNode) return { reason: 'cannot be restored: several nodes have set or deleted this counter' }
   if (undo.mayMissChanges && !isSameValue(latest, current))

@@ -27,6 +27,9 @@ describe('a revert', () => {
     ['put ada 1, put bob 2, undo ada', 2],
     ['add cy 5, put ada 1, add cy 5, put bob 2, add cy 5, undo bob, add cy 5, undo ada', 120],
     ['add cy 5, put ada 1, undo ada, add cy 5, put ada 2, add cy 5, undo ada', 115],
+    ['put ada 19.99, put bob 5, put bob 1e6, add cy 0, undo bob, undo ada', 100],
+    ['put ada 19.99, import bob 5, import bob 1e6, undo bob, undo ada', 100],
+    ['put bob 1, put ada 2, import cy 1e18, undo all, undo ada', 100],
   ])('after %s leaves %s, even if each runs twice', async (steps, expected) => {
     const { node, as, command } = await withTokens()
     await node.put('shop/k', 100)
@@ -37,6 +40,8 @@ describe('a revert', () => {
       const by = name === 'all' ? '' : ` --by ${name}`
       if (verb === 'put') await client.put('shop/k', Number(number))
       else if (verb === 'add') await client.counter('shop/k').add(Number(number))
+      else if (verb === 'import')
+        await client.sub('', bytes).batch(replacement('shop/k', new Map([['', Number(number)]]), {}).flat())
       else for (const _ of [1, 2]) await command(`revert shop/ --since ${since} --yes${by}`)
     }
     expect(await node.get('shop/k')).toBe(expected)
@@ -237,13 +242,16 @@ it.each([
   [{ key: 'shop/k', value: 7 }, [100, 1e18]],
   [{ key: 'shop/k', value: 7 }, [1e18, 5]],
   [{ key: 'shop/k', type: 'counter', value: 7 }, [1e18]],
+  [{ key: 'shop/k', type: 'counter', value: 7 }, [9e15, 1.8e16]],
 ])('a revert that runs twice restores %j exactly after imports of the totals %j', async (record, totals) => {
   const node = await startNode(RECORDING)
   await at(node, 'import', { stdin: JSON.stringify(record) })
   const since = await mark()
   for (const total of totals) await importCounter(node, total)
-  for (const _ of [1, 2]) await at(node, `revert shop/ --since ${since} --yes`)
-  expect(linesOf(await at(node, 'export shop/'))).toEqual([record])
+  for (const _ of [1, 2]) {
+    expect(await at(node, `revert shop/ --since ${since} --yes`)).toMatchObject({ code: 0 })
+    expect(linesOf(await at(node, 'export shop/'))).toEqual([record])
+  }
 })
 
 it('a revert skips a counter whose increments a huge total would round away', async () => {
