@@ -21,6 +21,8 @@ export type Feature =
   | 'history'
   | 'early revocations'
   | 'missed members'
+  | 'increments in batches'
+  | 'abridged lists'
 
 export interface Release {
   /** Also the name of its folder in `test/release`. */
@@ -30,31 +32,23 @@ export interface Release {
 
 export const FIRST_RELEASE: Release = { commit: '6be610f', features: [] }
 
+/** The later releases, oldest first, each with the features that it has added. */
+const ADDITIONS: readonly Release[] = [
+  { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
+  { commit: '4caf57d4', features: ['memory limit'] },
+  { commit: 'abd0a28e', features: ['staged removals'] },
+  { commit: '9463a512', features: ['establishment'] },
+  { commit: '36cd601a', features: ['history', 'early revocations', 'missed members'] },
+  { commit: '6a1b1c58', features: ['increments in batches', 'abridged lists'] },
+]
+
 /** Oldest first. */
 export const RELEASES: readonly Release[] = [
   FIRST_RELEASE,
-  { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
-  { commit: '4caf57d4', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
-  { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals'] },
-  {
-    commit: '9463a512',
-    features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals', 'establishment'],
-  },
-  {
-    commit: '36cd601a',
-    features: [
-      'merged values',
-      'agreement',
-      'devices',
-      'Yjs',
-      'memory limit',
-      'staged removals',
-      'establishment',
-      'history',
-      'early revocations',
-      'missed members',
-    ],
-  },
+  ...ADDITIONS.map(({ commit }, at) => ({
+    commit,
+    features: ADDITIONS.slice(0, at + 1).flatMap(({ features }) => features),
+  })),
 ]
 
 export const LATEST_RELEASE: Release = RELEASES.at(-1) ?? FIRST_RELEASE

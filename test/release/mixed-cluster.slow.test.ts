@@ -134,7 +134,11 @@ describe('a cluster with a node of the first release', () => {
   })
 })
 
-describe.each(releasesWith('merged values'))('a batch with an increment, beside a node of $commit', (release) => {
+const WITHOUT_BATCH_ADD = releasesWith('merged values').filter(
+  ({ features }) => !features.includes('increments in batches'),
+)
+
+describe.each(WITHOUT_BATCH_ADD)('a batch with an increment, beside a node of $commit', (release) => {
   useMixedCluster(useRelease(release))
 
   it('replicates to that node, which refuses all of the next one after a failover', async () => {
