@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { HearsayProvider } from '../../src/adapters/yjs.ts'
 import { connect } from '../../src/client/index.ts'
+import type { ReleaseName } from '../../src/core/protocol/features.ts'
 import { createNode } from '../../src/index.ts'
 import { offline } from '../../src/offline/index.ts'
 
@@ -27,26 +28,27 @@ export type Feature =
 export interface Release {
   /** Also the name of its folder in `test/release`. */
   readonly commit: string
+  readonly name: ReleaseName
   readonly features: readonly Feature[]
 }
 
-export const FIRST_RELEASE: Release = { commit: '6be610f', features: [] }
+export const FIRST_RELEASE: Release = { commit: '6be610f', name: '0.1.0', features: [] }
 
 /** The later releases, oldest first, each with the features that it has added. */
 const ADDITIONS: readonly Release[] = [
-  { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
-  { commit: '4caf57d4', features: ['memory limit'] },
-  { commit: 'abd0a28e', features: ['staged removals'] },
-  { commit: '9463a512', features: ['establishment'] },
-  { commit: '36cd601a', features: ['history', 'early revocations', 'missed members'] },
-  { commit: '6a1b1c58', features: ['increments in batches', 'abridged lists'] },
+  { commit: 'e2cbd113', name: '0.2.0, second', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
+  { commit: '4caf57d4', name: '0.3.0', features: ['memory limit'] },
+  { commit: 'abd0a28e', name: '0.4.0', features: ['staged removals'] },
+  { commit: '9463a512', name: '0.5.0', features: ['establishment'] },
+  { commit: '36cd601a', name: '0.6.0', features: ['history', 'early revocations', 'missed members'] },
+  { commit: '6a1b1c58', name: '0.7.0', features: ['increments in batches', 'abridged lists'] },
 ]
 
 /** Oldest first. */
 export const RELEASES: readonly Release[] = [
   FIRST_RELEASE,
-  ...ADDITIONS.map(({ commit }, at) => ({
-    commit,
+  ...ADDITIONS.map((release, at) => ({
+    ...release,
     features: ADDITIONS.slice(0, at + 1).flatMap(({ features }) => features),
   })),
 ]

@@ -5,18 +5,13 @@
 
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Clock, Timers } from '../core/ports.ts'
-import { FEATURES, type Feature } from '../core/protocol/features.ts'
+import { featuresFor } from '../core/protocol/features.ts'
 import type { HostApi } from '../host/host-api.ts'
 import { encodeNodeFrame } from '../wire/client/codec.ts'
-import { REQUESTS } from '../wire/client/requests.ts'
 import { WIRE_VERSION } from '../wire/encoding/checked-fields.ts'
+import { formatFeatures } from '../wire/peer/hello-features.ts'
 
-/** Every word displaces the address of a member, and these mean nothing to clients. */
-const FOR_PEERS_ONLY: readonly Feature[] = ['revocations', 'stopping', 'absences', 'relay', 'resume', 'withdraw']
-const PEER_FEATURES = FEATURES.filter((feature) => !FOR_PEERS_ONLY.includes(feature))
-const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
-/** The features that the node announces in its hello to clients. */
-const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES, 'counterRevert', 'batchAdd'])]
+const OFFERED = formatFeatures(featuresFor('clients'))
 
 export interface Hello {
   /** The parts that can change, as text. A client needs another hello only if it differs. */

@@ -16,7 +16,7 @@ import { STRICT_FEATURES, type StrictFeature } from '../../core/protocol/feature
 import type { Body, Heartbeat } from '../../core/protocol/message.ts'
 import type { DialFailure } from '../../core/protocol/step.ts'
 import type { PeerHello } from '../../wire/peer/codec.ts'
-import { parseFeatures } from '../../wire/peer/hello-features.ts'
+import { type PeerWords, parsePeerWords } from '../../wire/peer/hello-features.ts'
 
 /** Why this node dials an address, and which node should answer there. */
 export interface DialPurpose {
@@ -90,7 +90,7 @@ export function isProofValid(candidate: Pick<Candidate, 'dialled' | 'secretId' |
  */
 export function refusalOfVersion(
   peer: string,
-  features: ReadonlySet<string>,
+  features: PeerWords,
   own: OwnNode,
   outgoing?: Body,
 ): Refusal | undefined {
@@ -141,7 +141,8 @@ export function refusalOf(
       text: 'Refused a link to a node of another cluster',
       fields: { theirs: cluster, mine: own.cluster },
     }
-  const tooOld = refusalOfVersion(name, new Set(features), own)
+  const { founders, isSeedDial, announced } = parsePeerWords(features)
+  const tooOld = refusalOfVersion(name, announced, own)
   if (tooOld !== undefined) return tooOld
   if (!own.hasRoomFor(name))
     return {
@@ -151,7 +152,6 @@ export function refusalOf(
       text: `Refused a link to a new member: this node knows ${MEMBERS_MAX} already. Forget members that will not return`,
       fields: {},
     }
-  const { founders, isSeedDial } = parseFeatures(features)
   const ownFounders = own.founders()
   const { isSeed, member } = purpose
   const isKnownCluster = founders !== undefined && ownFounders !== undefined

@@ -24,21 +24,11 @@ import {
   type Signal,
 } from '../../wire/peer/codec.ts'
 import {
-  AGREE,
-  AGREED_FLAG,
-  COMPRESS,
-  ELECTION,
-  EVICTS,
-  formatFeatures,
+  formatPeerWords,
   formatProof,
-  KNOWS_VOTERS,
-  parseFounders,
+  type PeerWords,
+  parsePeerWords,
   parseProof,
-  RELAY,
-  RENEWALS,
-  SIGNALS,
-  UNESTABLISHED,
-  VOLATILE,
 } from '../../wire/peer/hello-features.ts'
 import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
 import { LinkChoice, type PeerLink } from './link-choice.ts'
@@ -81,7 +71,7 @@ export const LINK_DEFAULTS: LinkLimits = {
 /** Events of the links, for the host. */
 interface PeerLinksEvents {
   /** `words` are the features announced in the peer's hello. */
-  up(peer: string, heartbeat: Heartbeat, words: ReadonlySet<string>): void
+  up(peer: string, heartbeat: Heartbeat, words: PeerWords): void
   /**
    * A peer has announced the runs that founded its cluster. Called before `up`, and again when the peer learns of more.
    */
@@ -145,7 +135,7 @@ class Connection implements PeerLink {
   /** The founders in the peer's latest hello. */
   founders: readonly OriginId[] = []
   /** The features announced in the peer's latest hello. */
-  words: ReadonlySet<string> = new Set()
+  words: PeerWords = new Set()
   /** The secret with which the peer has authenticated. */
   secretId: string | undefined
   peer: string | undefined
@@ -316,14 +306,14 @@ export class PeerLinks {
         continue
       }
       const isSlow = body.kind === 'push' && queuedBytes > this.#options.limits.pushQueueBytesMax
-      if (isSlow || (needsRenewals && !connection.words.has(RENEWALS))) {
+      if (isSlow || (needsRenewals && !connection.words.has('renewals'))) {
         this.counters.pushesShed++
         continue
       }
-      if (body.kind === 'election' && !connection.words.has(ELECTION)) continue
-      if (body.kind === 'agreement' && !connection.words.has(AGREE)) continue
+      if (body.kind === 'election' && !connection.words.has('election')) continue
+      if (body.kind === 'agreement' && !connection.words.has('agree')) continue
       frame ??= encodeMessage(message)
-      const readable = connection.words.has(AGREED_FLAG) ? body : withoutAgreedFlags(body)
+      const readable = connection.words.has('agreedFlag') ? body : withoutAgreedFlags(body)
       const sent = readable === body ? frame : encodeMessage({ ...message, body: readable })
       this.#transmit(connection, sent, isUrgent(body))
       if (!BACKGROUND_MESSAGES.has(body.kind)) connection.usedMs = this.#options.clock.monoMs()
@@ -335,7 +325,7 @@ export class PeerLinks {
     const frame = encodeSignal(signal)
     for (const peer of to) {
       const connection = this.#choice.current.get(peer)
-      if (connection?.words.has(SIGNALS) !== true) continue
+      if (connection?.words.has('signals') !== true) continue
       if (connection.sendQueue.queuedBytes > this.#options.limits.pushQueueBytesMax) this.counters.pushesShed++
       else this.#transmit(connection, frame, false)
     }
@@ -355,7 +345,7 @@ export class PeerLinks {
 
   /** Whether the peer understands signals; `undefined`: there is no link to it. */
   supportsSignals(peer: string): boolean | undefined {
-    return this.#choice.current.get(peer)?.words.has(SIGNALS)
+    return this.#choice.current.get(peer)?.words.has('signals')
   }
 
   /** Closes silent links, links without a hello, and idle links that this node dialled. */
@@ -458,21 +448,22 @@ export class PeerLinks {
   /** News are announced by repeating the hello. An established peer need not know whether this node is established. */
   #isHelloOutdated({ sentFounders, hasSentUnestablished, words }: Connection): boolean {
     if (sentFounders !== this.#options.founders()) return true
-    return hasSentUnestablished && this.#options.isEstablished() && words.has(UNESTABLISHED)
+    return hasSentUnestablished && this.#options.isEstablished() && words.has('unestablished')
   }
 
   #sendHello(connection: Connection): void {
     connection.sentFounders = this.#options.founders()
-    const more = [SIGNALS, RENEWALS, ELECTION, AGREED_FLAG]
-    if (this.#options.isVolatile) more.push(VOLATILE)
-    if (this.#options.compression === true) more.push(COMPRESS)
-    if (this.#options.evicts?.()) more.push(EVICTS)
-    if (this.#options.knowsVoters?.()) more.push(KNOWS_VOTERS)
     connection.hasSentUnestablished = !this.#options.isEstablished()
-    if (connection.hasSentUnestablished) more.push(UNESTABLISHED)
-    const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed }, more)
+    const facts = {
+      volatile: this.#options.isVolatile === true,
+      compress: this.#options.compression === true,
+      evicts: this.#options.evicts?.() === true,
+      voters: this.#options.knowsVoters?.() === true,
+      unestablished: connection.hasSentUnestablished,
+    }
+    const words = formatPeerWords({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed }, facts)
     // A repeated hello must not overtake a digest that describes the node before it was established.
-    connection.sendQueue.send(this.#hello(features), false)
+    connection.sendQueue.send(this.#hello(words), false)
   }
 
   #hello(features: readonly string[]): Uint8Array {
@@ -550,12 +541,13 @@ export class PeerLinks {
       if (!hasProof(connection, this.#options.access)) this.#checkProof(connection, name, token)
       return
     }
-    connection.founders = parseFounders(hello.features) ?? []
-    connection.words = new Set(hello.features)
+    const { founders = [], announced } = parsePeerWords(hello.features)
+    connection.founders = founders
+    connection.words = announced
     if (connection.peer !== undefined) {
       if (this.#choice.current.get(connection.peer) !== connection) return
       this.#reportFounders(connection, connection.peer)
-      if (!connection.words.has(UNESTABLISHED)) this.#events.established(connection.peer)
+      if (!connection.words.has('unestablished')) this.#events.established(connection.peer)
       return
     }
     const refusal = refusalOf(hello, connection, this.#options)
@@ -585,13 +577,13 @@ export class PeerLinks {
   #shouldOfferCompression({ words, hasOfferedCompression }: Connection): boolean {
     const { compression, transport } = this.#options
     const mayOffer = compression !== false && transport.dialCompressed !== undefined
-    return mayOffer && words.has(COMPRESS) && !hasOfferedCompression
+    return mayOffer && words.has('compress') && !hasOfferedCompression
   }
 
   /** A gateway may negotiate compression although neither node wants it, or although the peer cannot read bundles. */
   #shouldCompress({ words }: Connection): boolean {
     // Bundles were released together with relays.
-    return words.has(COMPRESS) || (this.#options.compression === true && words.has(RELAY))
+    return words.has('compress') || (this.#options.compression === true && words.has('relay'))
   }
 
   #identified(connection: Connection, name: string, { heartbeat, wire }: PeerHello): void {

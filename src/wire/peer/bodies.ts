@@ -5,7 +5,7 @@
 
 import { MEMBERS_MAX } from '../../core/membership/member-table.ts'
 import { AGREEMENT_MESSAGES_MAX } from '../../core/protocol/agreement-message.ts'
-import { FEATURES, type Feature } from '../../core/protocol/features.ts'
+import { bitOf, FEATURES, type Feature } from '../../core/protocol/features.ts'
 import {
   type Body,
   type Cutoff,
@@ -143,10 +143,10 @@ const KEY_HASHES: Field<readonly number[]> = {
 
 /** As words, the features would be a third of a vote's envelope. Unknown bits are ignored. */
 const KNOWN_FEATURES: Field<readonly Feature[]> = {
-  pack: (features) => features.reduce((bits, feature) => bits + 2 ** FEATURES.indexOf(feature), 0),
+  pack: (features) => features.reduce((bits, feature) => bits + 2 ** bitOf(feature), 0),
   read: (reader, name) => {
     const bits = reader.integer(0, 2 ** FEATURES_MAX - 1, name)
-    return FEATURES.filter((_, position) => (bits >>> position) & 1)
+    return FEATURES.filter((feature) => (bits >>> bitOf(feature)) & 1)
   },
 }
 const HELLO_FACTS = struct<HelloFacts>({ features: KNOWN_FEATURES, isVolatile: BOOLEAN, knowsVoters: BOOLEAN })
