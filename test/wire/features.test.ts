@@ -1,3 +1,5 @@
+/** The table of features gives hellos that every version accepts. `test/release/features.slow.test.ts` checks its history. */
+
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { formatOrigin } from '../../src/core/model/origin.ts'
