@@ -3,13 +3,21 @@
  * independently, delays add up, and the lowest bandwidth applies. The order of the disturbances does not matter.
  */
 
+import type { DialCause } from '../../src/core/ports.ts'
+
+/** How a dial ends. As with a real transport, only error codes and statuses give a `failure`. */
+export interface Refusal {
+  readonly reason: string
+  readonly failure?: DialCause
+}
+
 export interface Disturbance {
   /** Whether it affects frames from one machine to another. Evaluated only once for each pair. */
   between(from: string, to: string): boolean
   /** All frames are lost silently, including those on their way when the cut begins. */
   readonly cut?: boolean
-  /** Both sides immediately refuse new links with this reason. Without it, dials across a cut time out. */
-  readonly refusal?: string
+  /** Both sides immediately refuse new links in this way. Without it, dials across a cut time out. */
+  readonly refusal?: Refusal | undefined
   /** Frames are buffered at their destination, and delivered together when the last hold ends. */
   readonly hold?: boolean
   /** Probabilities per frame, 0 to 1. `loss`: it never arrives. `duplicate`: it arrives again within 500 ms. */
@@ -34,7 +42,7 @@ export interface Disturbance {
 }
 
 /**
- * The combined effect of all disturbances on one path. An empty `refusal` means that links are accepted, and an
+ * The combined effect of all disturbances on one path. Without a `refusal`, links are accepted, and an
  * infinite `bytesPerSecond` means unlimited bandwidth.
  */
 export interface Conditions extends Required<Omit<Disturbance, 'between' | 'cut' | 'hold'>> {
@@ -45,7 +53,7 @@ export interface Conditions extends Required<Omit<Disturbance, 'between' | 'cut'
 /** The conditions without any disturbance. The fast path recognizes this object by identity. */
 export const CALM: Conditions = {
   isCut: false,
-  refusal: '',
+  refusal: undefined,
   isHeld: false,
   loss: 0,
   duplicate: 0,
@@ -72,7 +80,7 @@ export function conditionsOf(disturbances: readonly Disturbance[]): Conditions {
 export function disturbed(conditions: Conditions, disturbance: Omit<Disturbance, 'between'>): Conditions {
   return {
     isCut: conditions.isCut || disturbance.cut === true,
-    refusal: conditions.refusal || (disturbance.refusal ?? ''),
+    refusal: conditions.refusal ?? disturbance.refusal,
     isHeld: conditions.isHeld || disturbance.hold === true,
     loss: either(conditions.loss, disturbance.loss),
     duplicate: either(conditions.duplicate, disturbance.duplicate),

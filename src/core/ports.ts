@@ -103,6 +103,8 @@ export interface Link {
   readonly takesToken?: boolean | undefined
   /** The web page that opened this link, if a browser did. */
   readonly page?: WebPage | undefined
+  /** Why the link has failed, if an error code or an HTTP status says so. Known before `closed`. */
+  readonly failure?: DialCause | undefined
   /** Bytes accepted by `send` that have not left the process yet. */
   readonly queuedBytes: number
   /**
@@ -127,6 +129,31 @@ export interface Link {
   /** Closes the link; `closed` follows. A second call does nothing. */
   close(reason: string): void
 }
+
+/** Why a dial has failed. Decisions depend on this value alone, and the text beside it is for people. */
+export type DialCause =
+  /** Nothing suggests that a node is running there. */
+  | { readonly kind: 'unreachable' }
+  /** The machine answers, but nothing listens at the port. */
+  | { readonly kind: 'notListening' }
+  /** Some server answers, but its TLS settings or its protocol differ, or it denies access. */
+  | { readonly kind: 'mismatch' }
+  /** This node refuses the one that answers, for example because their cluster names differ. */
+  | { readonly kind: 'foreign' }
+  /** The other side refuses this node, or cannot prove that it has the secret. */
+  | { readonly kind: 'refused'; readonly refusal: RefusalCause }
+
+export type RefusalCause =
+  /** The answer does not come from a node with a secret. It may be that of a captive portal. */
+  | 'noKeyedNode'
+  /** The other node demands a secret, and the dialling one would link without any. */
+  | 'lacksSecret'
+  | 'otherSecret'
+  /** The clock of the dialling node is ahead. */
+  | 'clockAhead'
+  | 'clusterFull'
+  /** Any other refusal by a node, including those that a later version adds. */
+  | 'other'
 
 /** What a dial waits for: the name servers, or the next answer from the other side. */
 export type DialStep = 'lookup' | 'handshake'

@@ -1,7 +1,7 @@
 /** Checks the cluster as the answering nodes report it: missing members and disks. */
 
 import { SECOND_SET } from '../core/election/base/advice.ts'
-import { adviceOnDial, adviceOnRefusal } from '../core/membership/dial-reasons.ts'
+import { adviceOnDial, adviceOnRefusal } from '../core/membership/dial-advice.ts'
 import { RUNS_MAX } from '../core/membership/forgotten-runs.ts'
 import { size } from '../core/model/byte-size.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'

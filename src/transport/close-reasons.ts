@@ -1,7 +1,7 @@
 /**
  * The reasons passed to `LinkEvents.closed`, shared by all transports. If the operating system closed the link, the
- * reason starts with its error code and a colon (`ECONNREFUSED: …`). Code may rely only on that prefix and on
- * `hasAnsweredAllWrites`; the rest is meant for people.
+ * reason starts with its error code and a colon (`ECONNREFUSED: …`). The texts are meant for people. Code
+ * uses `Link.failure`, `causeOfClose` and `hasAnsweredAllWrites` instead.
  */
 
 import { REFUSED } from '../core/ports.ts'
@@ -86,7 +86,7 @@ export function errorWords(error: Error & { code?: string | undefined }): string
  * If a name has several addresses, the dial fails with the errors of all. The text says "refused" only if every address
  * refused.
  */
-function firstCause(error: Error & { code?: string | undefined }): Error & { code?: string | undefined } {
+export function firstCause(error: Error & { code?: string | undefined }): Error & { code?: string | undefined } {
   if (!(error instanceof AggregateError)) return error
   const causes = error.errors as (Error & { code?: string })[]
   return causes.find((cause) => cause.code !== 'ECONNREFUSED') ?? causes[0] ?? error

@@ -12,6 +12,7 @@ import { FOREIGN_TLS, OTHER_SECRET, PLAIN_ANSWER } from '../core/membership/dial
 import { REFUSED } from '../core/ports.ts'
 import { NO_TLS } from './close-reasons.ts'
 import type { DialDeadline } from './dial-deadline.ts'
+import { isHandshakeError } from './failure-causes.ts'
 
 export const KEYED_SUITE = 'ECDHE-PSK-CHACHA20-POLY1305'
 /** Deno lacks all suites with a pre-shared key. */
@@ -80,7 +81,7 @@ export class KeyedDial {
       if (isReached && secrets.acceptsNone) {
         this.#socket = connectTcp(place)
         done(undefined, this.#socket)
-      } else done(isReached && isHandshakeError(error) ? new Error(REFUSED + refusalOf(error, isNode)) : error)
+      } else done(isReached && isHandshakeError(error.code) ? new Error(REFUSED + refusalOf(error, isNode)) : error)
     }
     socket.once('connect', () => {
       isReached = true
@@ -97,8 +98,4 @@ export class KeyedDial {
 function refusalOf({ message }: Error, isNode: boolean): string {
   if (isNode) return OTHER_SECRET
   return NO_TLS.test(message) ? PLAIN_ANSWER : FOREIGN_TLS
-}
-
-function isHandshakeError({ code = '' }: { readonly code?: string }): boolean {
-  return code === 'EPROTO' || code.startsWith('ERR_SSL_')
 }

@@ -5,6 +5,7 @@
 
 import { CLOCK_BEHIND, FOREIGN_TLS, PLAIN_ANSWER } from '../../../src/core/membership/dial-reasons.ts'
 import { REFUSED } from '../../../src/core/ports.ts'
+import type { Refusal } from '../../network/disturbance.ts'
 import { isClient } from '../../network/place.ts'
 import { anyOf } from '../family/draw.ts'
 import type { FaultAt, FaultFamily } from '../family/fault-family.ts'
@@ -18,14 +19,14 @@ export interface ForeignAnswerFault extends FaultAt<'foreignAnswer'> {
 }
 
 /** How a real dial ends. The first three occur in a cluster with a secret. */
-const REASONS: Readonly<Record<ForeignAnswerFault['answer'], string>> = {
-  portal: REFUSED + PLAIN_ANSWER,
-  tls: REFUSED + FOREIGN_TLS,
-  clock: REFUSED + CLOCK_BEHIND,
-  redirect: 'Unexpected server response: 302',
-  denial: 'Unexpected server response: 403',
-  garbage: 'Parse Error: Expected HTTP/',
-  certificate: 'self-signed certificate',
+const REFUSALS: Readonly<Record<ForeignAnswerFault['answer'], Refusal>> = {
+  portal: { reason: REFUSED + PLAIN_ANSWER },
+  tls: { reason: REFUSED + FOREIGN_TLS },
+  clock: { reason: REFUSED + CLOCK_BEHIND },
+  redirect: { reason: 'Unexpected server response: 302' },
+  denial: { reason: 'Unexpected server response: 403', failure: { kind: 'mismatch' } },
+  garbage: { reason: 'Parse Error: Expected HTTP/' },
+  certificate: { reason: 'self-signed certificate', failure: { kind: 'mismatch' } },
 }
 
 export const foreignAnswer: FaultFamily<ForeignAnswerFault> = {
@@ -36,7 +37,7 @@ export const foreignAnswer: FaultFamily<ForeignAnswerFault> = {
   words: ({ node, answer }) => `${node} is cut off, and its dials get a foreign answer (${answer})`,
   strike({ node, answer }, { network }) {
     const isOutbound = (from: string, to: string): boolean => from === node && to !== node && !isClient(to)
-    const endOutbound = network.disturb({ between: isOutbound, cut: true, refusal: REASONS[answer] })
+    const endOutbound = network.disturb({ between: isOutbound, cut: true, refusal: REFUSALS[answer] })
     const endInbound = network.disturb({ between: (from, to) => isOutbound(to, from), cut: true })
     return () => {
       endOutbound()

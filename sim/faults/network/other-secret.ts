@@ -3,6 +3,7 @@
  * the fault ends. Clients authenticate separately and stay connected.
  */
 
+import { OTHER_SECRET } from '../../../src/core/membership/dial-reasons.ts'
 import { REFUSED } from '../../../src/core/ports.ts'
 import { isClient } from '../../network/place.ts'
 import { anyOf } from '../family/draw.ts'
@@ -30,7 +31,7 @@ export const otherSecret: FaultFamily<OtherSecretFault> = {
     return network.disturb({
       between: isRefused,
       cut: true,
-      refusal: `${REFUSED}the node has another secret`,
+      refusal: { reason: REFUSED + OTHER_SECRET },
     })
   },
 }

@@ -1,5 +1,9 @@
-/** Why a dial is refused, and what an operator can do about a failed one. The log and `hearsay doctor` share this advice. */
+/**
+ * The texts with which hearsay itself ends a dial. Released nodes send nothing but these texts in their close frames,
+ * so they are part of the protocol, and `causeOfClose` is the only place that derives a cause from them.
+ */
 
+import { type DialCause, REFUSED, type RefusalCause } from '../ports.ts'
 import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 
 export const OTHER_SECRET = 'the node has another secret'
@@ -15,29 +19,21 @@ export const INVALID_PROOF = 'the proof of the dialling node is invalid'
 export const UNEXPLAINED_PROOF: string = `${INVALID_PROOF}: the clocks, secrets or cluster names differ`
 export const SILENT_NAME_SERVERS = 'no answer from the name servers'
 
-/** The first row applies of which the reason contains a text. The literal ones come from Node.js, ws and the links. */
-const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [
-  [[NO_ROOM_FOR_MEMBER], 'forget the members that will not return'],
-  [['belongs to cluster'], 'correct the seed or the cluster name'],
-  [['older version', 'newer version'], 'upgrade the older node'],
-  [[OTHER_SECRET, LACKS_SECRET], 'give both nodes the same secret'],
-  [[CLOCK_BEHIND, CLOCK_AHEAD], 'synchronize the clocks of both machines'],
-  [[INVALID_PROOF], 'compare the clocks and the settings of both nodes'],
-  [[FOREIGN_TLS], 'check which server answers at that address; a TLS proxy needs a wss:// seed'],
-  [
-    [NO_KEYED_NODE, 'EPROTO', 'Unexpected server response', 'Parse Error', 'protocol error'],
-    'check which server answers at that address, and its settings; the line may be down',
-  ],
-  [['certificate'], 'check the certificate at that address, and the clock of this machine'],
-  [['ENOTFOUND', 'EAI_AGAIN', SILENT_NAME_SERVERS], 'check the host name, and the name servers of this machine'],
-]
+/** Begins the reason with which either side closes a link that carries invalid frames. */
+export const PROTOCOL_ERROR = 'protocol error'
 
-/** Returns `undefined` if the reason says no more than that the other side is down or out of reach. */
-export function adviceOnDial(reason: string): string | undefined {
-  return ADVICE.find(([texts]) => texts.some((text) => reason.includes(text)))?.[1]
-}
+const REFUSALS: ReadonlyMap<string, RefusalCause> = new Map([
+  [PLAIN_ANSWER, 'noKeyedNode'],
+  [FOREIGN_TLS, 'noKeyedNode'],
+  [LACKS_SECRET, 'lacksSecret'],
+  [OTHER_SECRET, 'otherSecret'],
+  [CLOCK_AHEAD, 'clockAhead'],
+  [NO_ROOM_FOR_MEMBER, 'clusterFull'],
+])
 
-/** A later version may refuse a link for a reason that this one does not know. */
-export function adviceOnRefusal(reason: string): string {
-  return adviceOnDial(reason) ?? 'compare the settings of both nodes'
+/** The cause of a dial that has ended with this reason, and for which the transport has no error code or status. */
+export function causeOfClose(reason: string): DialCause {
+  if (reason.startsWith(REFUSED))
+    return { kind: 'refused', refusal: REFUSALS.get(reason.slice(REFUSED.length)) ?? 'other' }
+  return { kind: reason.includes(PROTOCOL_ERROR) ? 'mismatch' : 'unreachable' }
 }

@@ -10,7 +10,6 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
-import { NO_KEYED_NODE } from './dial-reasons.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
 /** A server that has rejected this node is assumed to be running for this long. */
@@ -162,7 +161,7 @@ export class SeedTable {
     const { options, linked } = this.#parts
     const { kind } = failure
     seed.failure = failure
-    if (kind === 'unreachable') return
+    if (kind === 'unreachable' || kind === 'notListening') return
     const reason = withoutCode(failure)
     const untilMs = nowMs + REJECTION_MS
     seed.rejection = { reason, untilMs }
@@ -171,7 +170,7 @@ export class SeedTable {
     if (kind !== 'mismatch' || leadsToNodes) seed.foreignUntilMs = untilMs
     if (kind !== 'refused' || linked.size > 0) return
     this.#refusedMs = nowMs
-    if (!reason.includes(NO_KEYED_NODE)) this.#refusedByNodeMs = nowMs
+    if (failure.refusal !== 'noKeyedNode') this.#refusedByNodeMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
   }
 

@@ -14,7 +14,6 @@ import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Link, REFUSED } from '../../core/ports.ts'
 import { STRICT_FEATURES, type StrictFeature } from '../../core/protocol/features.ts'
 import type { Body, Heartbeat } from '../../core/protocol/message.ts'
-import type { DialFailure } from '../../core/protocol/step.ts'
 import type { PeerHello } from '../../wire/peer/codec.ts'
 import { type PeerWords, parsePeerWords } from '../../wire/peer/hello-features.ts'
 
@@ -52,9 +51,6 @@ const FEATURE_WORDS: Readonly<Record<StrictFeature, readonly [reason: string, va
   touch: ['this cluster uses touch, which needs a newer version', 'touched values'],
   values: ['this cluster has merged values, which need a newer version', 'merged values'],
 }
-
-/** The reason with which a node closes the link of a peer that it cannot add to its members. */
-export const CLUSTER_IS_FULL: string = REFUSED + NO_ROOM_FOR_MEMBER
 
 /** `reason` is sent to the peer, and `outcome` is passed to the dialer. `text` is logged once per `subject`. */
 export type Refusal = Record<'reason' | 'outcome' | 'subject' | 'text', string> & { readonly fields: object }
@@ -146,7 +142,7 @@ export function refusalOf(
   if (tooOld !== undefined) return tooOld
   if (!own.hasRoomFor(name))
     return {
-      reason: CLUSTER_IS_FULL,
+      reason: REFUSED + NO_ROOM_FOR_MEMBER,
       outcome: NO_ROOM_FOR_MEMBER,
       subject: 'too many members',
       text: `Refused a link to a new member: this node knows ${MEMBERS_MAX} already. Forget members that will not return`,
@@ -167,28 +163,6 @@ export function refusalOf(
       : 'Another node has the address of a member',
     fields: { member },
   }
-}
-
-/** Reasons of failed dials: TLS, certificates, the wire protocol, and a proxy that denies access. */
-const MISMATCHES: readonly RegExp[] = [
-  /^EPROTO:|SSL routines/,
-  /(^| )certificate[ ;']| certificate$/i,
-  /protocol error/,
-  /response: (400|401|403|421|426)\b/,
-]
-
-/**
- * Whether a dial reached a running server, and failed because the settings of the two sides differ. A proxy's 404 or 5xx
- * does not count, since it may only mean that the node behind it is down.
- */
-function isMismatch(reason: string): boolean {
-  return MISMATCHES.some((pattern) => pattern.test(reason))
-}
-
-/** Classifies a dial that has ended with this reason before a node was accepted or refused. */
-export function failureOf(reason: string): DialFailure {
-  if (reason.startsWith(REFUSED)) return { kind: 'refused', reason }
-  return { kind: isMismatch(reason) ? 'mismatch' : 'unreachable', reason }
 }
 
 /** The host in `host:port`. The port of an incoming connection changes each time. */

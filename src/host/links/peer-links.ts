@@ -9,10 +9,12 @@
  */
 
 import type { Access } from '../../access/secret.ts'
+import { causeOfClose, PROTOCOL_ERROR } from '../../core/membership/dial-reasons.ts'
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Clock, DROPPED, type Link, type LinkEvents, type Logger, type Transport } from '../../core/ports.ts'
 import type { Body, Heartbeat, Message } from '../../core/protocol/message.ts'
 import { contentOf, initialHeartbeat } from '../../core/protocol/message.ts'
+import type { DialFailure } from '../../core/protocol/step.ts'
 import { WIRE_VERSION } from '../../wire/encoding/checked-fields.ts'
 import { PeerError } from '../../wire/encoding/peer-error.ts'
 import {
@@ -33,7 +35,6 @@ import {
 import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
 import { LinkChoice, type PeerLink } from './link-choice.ts'
 import {
-  CLUSTER_IS_FULL,
   type DialPurpose,
   hasProof,
   hostOf,
@@ -91,8 +92,7 @@ interface PeerLinksEvents {
   ownName(heartbeat: Heartbeat, isSelf: boolean, dialled: string | undefined): void
   /** `peer` answered at `address`, whether or not the link stays open. */
   reached(address: string, peer: string): void
-  /** `isForeign` means that a node answered but was refused, for example because it belongs to another cluster. */
-  failed(address: string, reason: string, isForeign?: boolean): void
+  failed(address: string, failure: DialFailure): void
 }
 
 /** These messages flow over every open link. All others belong to an exchange, and keep an otherwise idle link open. */
@@ -501,7 +501,7 @@ export class PeerLinks {
     const { remote } = connection.link
     const text = 'A peer violated the protocol; its link is closed'
     this.#warnOnce(`${peer ?? hostOf(remote)} ${code}`, { peer, remote, code, reason }, text)
-    this.#close(connection, `protocol error: ${reason}`)
+    this.#close(connection, `${PROTOCOL_ERROR}: ${reason}`)
   }
 
   #warnOnce(what: string, fields: object, text: string): void {
@@ -553,7 +553,7 @@ export class PeerLinks {
     const refusal = refusalOf(hello, connection, this.#options)
     if (refusal !== undefined) {
       connection.isSettled = true
-      if (dialled !== undefined) this.#events.failed(dialled, refusal.outcome, true)
+      if (dialled !== undefined) this.#events.failed(dialled, { kind: 'foreign', reason: refusal.outcome })
       this.#closeRefused(connection, name, refusal)
     } else if (name === this.#options.name) {
       const isSelf = this.#announcedRuns.has(hello.heartbeat.origin)
@@ -634,10 +634,12 @@ export class PeerLinks {
     this.#countWireBytes(connection)
     const { peer, dialled } = connection
     if (peer !== undefined) this.#linkDown(connection, peer, reason)
+    if (dialled === undefined) return
+    const cause = connection.link.failure ?? causeOfClose(reason)
     // A node may send its hello before it has judged the one of this node.
-    const isRefusedLate = peer !== undefined && reason === CLUSTER_IS_FULL
-    if (dialled !== undefined && (!connection.isSettled || isRefusedLate))
-      this.#events.failed(dialled, this.#proof.explain(dialled, reason))
+    const isRefusedLate = peer !== undefined && cause.kind === 'refused' && cause.refusal === 'clusterFull'
+    if (connection.isSettled && !isRefusedLate) return
+    this.#events.failed(dialled, this.#proof.explain(dialled, { ...cause, reason }))
   }
 
   #linkDown(connection: Connection, peer: string, reason: string): void {

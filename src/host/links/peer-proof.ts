@@ -9,12 +9,12 @@ import {
   CLOCK_AHEAD,
   CLOCK_BEHIND,
   INVALID_PROOF,
-  LACKS_SECRET,
   OTHER_SECRET,
   UNEXPLAINED_PROOF,
 } from '../../core/membership/dial-reasons.ts'
-import type { Clock } from '../../core/ports.ts'
+import { type Clock, REFUSED } from '../../core/ports.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
+import type { DialFailure } from '../../core/protocol/step.ts'
 
 const TOKEN_SECONDS = 60
 const RIGHTS = { read: [], write: [], status: false, admin: false, peer: true }
@@ -57,9 +57,11 @@ export class PeerProof {
     return signToken({ name, ...RIGHTS, ...times }, cluster, secret)
   }
 
-  /** Corrects the reason of a failed dial if an earlier version has mistaken a refused token for a missing one. */
-  explain(address: string, reason: string): string {
-    return this.#secretFor(address) === undefined ? reason : reason.replace(LACKS_SECRET, UNEXPLAINED_PROOF)
+  /** Corrects a failed dial if an earlier version has mistaken a refused token for a missing one. */
+  explain(address: string, failure: DialFailure): DialFailure {
+    if (failure.kind !== 'refused' || this.#secretFor(address) === undefined) return failure
+    if (failure.refusal !== 'lacksSecret') return failure
+    return { kind: 'refused', refusal: 'other', reason: REFUSED + UNEXPLAINED_PROOF }
   }
 
   #secretFor(address: string): Secret | undefined {

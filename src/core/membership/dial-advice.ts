@@ -1,0 +1,44 @@
+/**
+ * What an operator can do about a failed dial, for the log and for `hearsay doctor`. The status of a node has only the
+ * text of a failure, so the advice is chosen by that text. Nothing but messages for people may depend on it.
+ */
+
+import {
+  CLOCK_AHEAD,
+  CLOCK_BEHIND,
+  FOREIGN_TLS,
+  INVALID_PROOF,
+  LACKS_SECRET,
+  NO_KEYED_NODE,
+  OTHER_SECRET,
+  PROTOCOL_ERROR,
+  SILENT_NAME_SERVERS,
+} from './dial-reasons.ts'
+import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
+
+/** The first row applies of which the reason contains a text. The literal ones come from Node.js, ws and the links. */
+const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [
+  [[NO_ROOM_FOR_MEMBER], 'forget the members that will not return'],
+  [['belongs to cluster'], 'correct the seed or the cluster name'],
+  [['older version', 'newer version'], 'upgrade the older node'],
+  [[OTHER_SECRET, LACKS_SECRET], 'give both nodes the same secret'],
+  [[CLOCK_BEHIND, CLOCK_AHEAD], 'synchronize the clocks of both machines'],
+  [[INVALID_PROOF], 'compare the clocks and the settings of both nodes'],
+  [[FOREIGN_TLS], 'check which server answers at that address; a TLS proxy needs a wss:// seed'],
+  [
+    [NO_KEYED_NODE, 'EPROTO', 'Unexpected server response', 'Parse Error', PROTOCOL_ERROR],
+    'check which server answers at that address, and its settings; the line may be down',
+  ],
+  [['certificate'], 'check the certificate at that address, and the clock of this machine'],
+  [['ENOTFOUND', 'EAI_AGAIN', SILENT_NAME_SERVERS], 'check the host name, and the name servers of this machine'],
+]
+
+/** Returns `undefined` if the reason says no more than that the other side is down or out of reach. */
+export function adviceOnDial(reason: string): string | undefined {
+  return ADVICE.find(([texts]) => texts.some((text) => reason.includes(text)))?.[1]
+}
+
+/** A later version may refuse a link for a reason that this one does not know. */
+export function adviceOnRefusal(reason: string): string {
+  return adviceOnDial(reason) ?? 'compare the settings of both nodes'
+}
