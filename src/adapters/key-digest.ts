@@ -4,6 +4,7 @@
  * different strings never map to the same key.
  */
 
+import { usableProcess } from '../client/calls/global-process.ts'
 import type { Store } from '../client/store/store.ts'
 
 /** Precedes a digest. A key that contains this mark is hashed too, so that it cannot impersonate another key. */
@@ -16,7 +17,7 @@ export const DIGEST_MARK = '\u0001sha256:'
 export function fitKey(store: Pick<Store<unknown>, 'counter'>, key: string, head = '', spareBytes = 0): string {
   if (key !== '' && !key.includes(DIGEST_MARK) && isKeyOf(store, key + ' '.repeat(spareBytes))) return key
   // A static import would break browser bundles. Hash UTF-16, because UTF-8 encodes all lone surrogates alike.
-  const hash = globalThis.process?.getBuiltinModule?.('node:crypto').createHash('sha256').update(key, 'utf16le')
+  const hash = usableProcess()?.getBuiltinModule?.('node:crypto').createHash('sha256').update(key, 'utf16le')
   return hash === undefined ? key : head + DIGEST_MARK + hash.digest('hex')
 }
 

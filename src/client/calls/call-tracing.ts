@@ -5,6 +5,7 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
+import { usableProcess } from './global-process.ts'
 
 /** The context of a call on the tracing channel `hearsay:call`. All events of one call get the same object. */
 export interface TracedCall {
@@ -48,11 +49,9 @@ const CONFIDENTIAL_ADDRESS = /wss?:\/\/.*[@?]/i
 const channel = openChannel()
 
 function openChannel(): TracingChannel | undefined {
-  // Next.js logs each use of its imitation of `process`.
-  if ('EdgeRuntime' in globalThis) return undefined
   try {
     // An import would keep the client out of bundles for browsers.
-    return globalThis.process.getBuiltinModule('node:diagnostics_channel').tracingChannel('hearsay:call')
+    return usableProcess()?.getBuiltinModule('node:diagnostics_channel').tracingChannel('hearsay:call')
   } catch {
     // This runtime lacks the module, so nobody can subscribe.
     return undefined
@@ -71,6 +70,9 @@ export function traced<This, Args extends unknown[], Result>(
   function tracedCall(this: This, ...args: Args): Promise<Result> {
     return isTracing() ? publishCall(call, describe, this, ...args) : call.apply(this, args)
   }
+  // Packages such as `async` pass a callback to a function that is not an `AsyncFunction`. A real `async` wrapper would
+  // cost each call a further promise.
+  Object.setPrototypeOf(tracedCall, Object.getPrototypeOf(call))
   return Object.defineProperties(tracedCall, { name: { value: call.name }, length: { value: call.length } })
 }
 

@@ -6,7 +6,9 @@
  * reads and writes never come here.
  */
 
-/** Edge runtimes have this global, and throw if a function of their `process` is called. */
+import { usableProcess } from './global-process.ts'
+
+/** Edge runtimes have this global, but no usable `process`. */
 interface EdgeGlobals {
   readonly AsyncLocalStorage?: { snapshot?(): <Result>(call: () => Result) => Result }
 }
@@ -21,7 +23,7 @@ export function inCallerContext<Args extends unknown[], Result>(
     return (...args) => run(() => call(...args))
   }
   // An import would keep the client out of bundles for browsers.
-  const hooks = globalThis.process?.getBuiltinModule?.('async_hooks')
+  const hooks = usableProcess()?.getBuiltinModule?.('async_hooks')
   if (hooks === undefined) return call
   const resource = new hooks.AsyncResource('hearsay')
   return (...args) => resource.runInAsyncScope(call, undefined, ...args)

@@ -1,5 +1,7 @@
 /** Warnings about a program's input. Each is printed once in a process, so a call in a loop cannot flood a log. */
 
+import { usableProcess } from './global-process.ts'
+
 const WARNINGS_MAX = 500
 
 const printed = new Set<string>()
@@ -25,9 +27,10 @@ export function forgetWarnings(): void {
 }
 
 export function warn(text: string): void {
+  const own = usableProcess()
   // biome-ignore lint/suspicious/noConsole: a browser has no other place for a warning.
-  if (globalThis.process?.emitWarning === undefined) console.warn(`hearsay: ${text}`)
-  else globalThis.process.emitWarning(`hearsay: ${text}`)
+  if (own?.emitWarning === undefined) console.warn(`hearsay: ${text}`)
+  else own.emitWarning(`hearsay: ${text}`)
 }
 
 /** A key may contain a star, so a prefix that looks like a pattern cannot be refused. */
