@@ -55,6 +55,8 @@ export const RESERVE_NAME = 'reserve'
 export interface DiskUsage {
   readonly usedBytes: number
   readonly freeBytes: number
+  /** The files occupy memory, as on tmpfs. */
+  readonly isMemory?: boolean
 }
 
 /** One folder, which this process alone may use. Names are plain file names. */

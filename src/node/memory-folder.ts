@@ -3,9 +3,7 @@
 import { statfs } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import type { Logger } from '../core/ports.ts'
-
-/** The types of tmpfs and ramfs on Linux. */
-const MEMORY_FILE_SYSTEMS: readonly number[] = [0x01021994, 0x858458f6]
+import { usageOf } from '../platform/file-system.ts'
 
 export async function warnIfInMemory(
   dataDir: string,
@@ -15,7 +13,7 @@ export async function warnIfInMemory(
   if (availableBytes >= totalmem()) return
   // A sandbox may forbid the call, and a warning is no reason to fail.
   const fileSystem = await statfs(dataDir).catch(() => undefined)
-  if (fileSystem === undefined || !MEMORY_FILE_SYSTEMS.includes(fileSystem.type)) return
+  if (fileSystem === undefined || !usageOf(fileSystem).isMemory) return
   logger.warn(
     { dataDir },
     'The data folder is on tmpfs, so its files use the memory of the container, and the memory limit does not count them. Move it to a disk, or leave room for them with a lower memoryBytesMax',

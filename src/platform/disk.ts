@@ -17,6 +17,7 @@ import {
   type SystemError,
 } from '../core/ports.ts'
 import { retryWhileBusy } from './busy-files.ts'
+import { usageOf } from './file-system.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
 import { unlessDenied } from './permissions.ts'
 import { nextTick, setImmediate } from './real-timers.ts'
@@ -28,8 +29,6 @@ import { nextTick, setImmediate } from './real-timers.ts'
 const SYNCED_WRITES: number = process.platform === 'linux' ? fs.constants.O_DSYNC : 0
 /** The maximum number of chunks in one system call (IOV_MAX on Linux). */
 const CHUNKS_MAX = 1024
-/** Assuming too small a block only costs checkpoints, whereas too large a one lets the log fill the disk. */
-const ASSUMED_BLOCK_BYTES_MAX = 4096
 /** Interval of the check whether an open file still exists, in ms. */
 const CHECK_INTERVAL_MS = 1_000
 
@@ -147,17 +146,6 @@ function measureUsage(
     (stats) => done(undefined, usageOf(stats)),
     (error: SystemError) => done(error, undefined),
   )
-}
-
-type BlockCounts = Pick<fs.StatsFs, 'blocks' | 'bfree' | 'bavail' | 'bsize'> & { readonly frsize?: number }
-
-/**
- * Converts the answer of `statfs` to bytes. Blocks count in `frsize`, which older runtimes do not report. `bsize` is only
- * the preferred size of a transfer, and 256 times as large on virtiofs.
- */
-export function usageOf({ blocks, bfree, bavail, bsize, frsize }: BlockCounts): DiskUsage {
-  const blockBytes = frsize || Math.min(bsize, ASSUMED_BLOCK_BYTES_MAX)
-  return { usedBytes: (blocks - bfree) * blockBytes, freeBytes: bavail * blockBytes }
 }
 
 /** Lists all files but those of the lock. */

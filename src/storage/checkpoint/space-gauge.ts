@@ -36,6 +36,7 @@ export class SpaceGauge {
   /** The log, its reserve and the free space together; `undefined` until the first measurement arrives. */
   #usableBytes: number | undefined
   #measured: { readonly atMs: number; readonly logBytes: number } | undefined
+  #isMemory = false
   #isMeasuring = false
   #hasWarned = false
 
@@ -50,7 +51,7 @@ export class SpaceGauge {
 
   /**
    * What keeps the space for a postponed checkpoint from being taken: a `reserve` if one fits beside the peak of the log,
-   * or else the `sizing` of the disk as the manual asks.
+   * or else the `sizing` of the disk as the manual asks. A reserve in memory would be taken from the node itself.
    */
   safeguard(
     reserveBytes: number,
@@ -60,7 +61,8 @@ export class SpaceGauge {
     const usableBytes = this.#usableBytes
     if (usableBytes === undefined) return 'unknown'
     const fitsSizing = peakBytes + reserveBytes <= SPACE_IN_MEMORY_LIMITS * memoryLimitBytes
-    if (fitsSizing && usableBytes >= SPACE_IN_RESERVES * reserveBytes) return 'reserve'
+    const fitsDisk = usableBytes >= SPACE_IN_RESERVES * reserveBytes
+    if (fitsSizing && fitsDisk && !this.#isMemory) return 'reserve'
     return usableBytes >= USABLE_SPACE_IN_MEMORY_LIMITS * memoryLimitBytes ? 'sizing' : 'none'
   }
 
@@ -73,6 +75,7 @@ export class SpaceGauge {
     disk.usage((error, found) => {
       const usage = found && { usedBytes: found.usedBytes - reserve.bytes, freeBytes: found.freeBytes + reserve.bytes }
       this.#isMeasuring = false
+      this.#isMemory = found?.isMemory === true
       this.#usableBytes = usage === undefined ? 0 : logBytes + usage.freeBytes
       this.#tightFromBytes = usage === undefined ? 0 : logBytes + growthBytesMax(usage, logBytes)
       if (error === undefined || this.#hasWarned) return

@@ -119,6 +119,16 @@ it('the space for checkpoints is reserved only once', () => {
   expect(written).not.toContain(RESERVE_NAME)
 })
 
+it.each([false, true])('the space for checkpoints is reserved unless it is memory: %s', (isMemory) => {
+  const model = openWithUsage((done) => done(undefined, { usedBytes: 0, freeBytes: 100 * LIVE_BYTES, isMemory }))
+  overwrite([model], 0)
+  model.on.time.runUntilIdle()
+  const written = new Set<string>()
+  model.on.disk.onOperation((verb, name) => void (verb === 'write' && written.add(name)))
+  overwrite([model], 0)
+  expect(written.has(RESERVE_NAME)).toBe(!isMemory)
+})
+
 it('a store that only grows reserves no space for a checkpoint', () => {
   expect(overwrite([open()], 0)).toBeLessThan(1.2 * LIVE_BYTES)
 })
