@@ -11,7 +11,7 @@ import { type CallOptions, checkCallOptions } from './call-options.ts'
 import { warnOnce } from './warnings.ts'
 
 /** Whether this value is harmless after all. `key` is the key or prefix of the call, if it has one. */
-type Exception = (value: unknown, key: string | undefined) => boolean
+type Exception = (value: unknown, key: string | undefined, options?: object) => boolean
 
 export interface Objection {
   readonly kind: 'warn' | 'refuse'
@@ -116,13 +116,14 @@ export function checkOptions(rules: CallRules, options: unknown, key?: string): 
     if (listed === undefined && !Object.hasOwn(options, name)) continue
     isEmpty = false
     const rule = listed ?? rules.otherName
-    if (typeof rule !== 'string') objectTo(rules, rule, name, options[name as keyof object], key)
+    if (typeof rule !== 'string') objectTo(rules, rule, name, options, key)
   }
   if (isEmpty && tagOf(options) !== 'Object') checkSubstitute(rules, rules.foreignObject, options)
 }
 
-function objectTo(rules: CallRules, rule: Objection, name: string, value: unknown, key: string | undefined): void {
-  if (value === undefined || rule.unless?.(value, key)) return
+function objectTo(rules: CallRules, rule: Objection, name: string, options: object, key: string | undefined): void {
+  const value: unknown = options[name as keyof object]
+  if (value === undefined || rule.unless?.(value, key, options)) return
   const advice = rule.advice ?? listOptions(rules)
   if (rule.kind === 'refuse') throw invalidArgument(`there is no option ${name} of ${rules.call}: ${advice}`)
   warnOnce(`${rules.call} ignores the option ${name}: ${advice}`)

@@ -226,7 +226,12 @@ const OPERATION = {
   agree: NO_AGREE,
 }
 
-const NO_EXPIRES_AT = warns('use ttl, in ms from now', isOff)
+/** A program that copies an entry spreads it into the operation, and computes the `ttl` from its `expiresAt`. */
+const NO_EXPIRES_AT = warns('use ttl, in ms from now', (value, _, operation) => isOff(value) || hasTtl(operation))
+
+function hasTtl(operation: { readonly ttl?: unknown } | undefined): boolean {
+  return operation?.ttl !== undefined
+}
 
 export const OPERATIONS: Readonly<Record<(BatchPut | BatchDelete | BatchTouch | BatchAdd)['type'], CallRules>> = {
   put: callRules<BatchPut>('a put in a batch', {
