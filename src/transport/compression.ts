@@ -4,7 +4,8 @@
  *
  * ws negotiates the extension and frames the messages, but this file calls zlib. ws would do so in the thread pool of
  * Node.js, where each heartbeat waits several times behind the application's work, and then for a turn of the event loop.
- * Synchronous calls keep no state, so each gets the latest bytes of its direction as a dictionary.
+ * Synchronous calls keep no state, so each gets the latest bytes of its direction as a dictionary. Deno ignores
+ * zlib's option for that. It therefore deflates without context, and inflating passes the bytes as a stored block.
  *
  * This replaces two methods of an internal object of ws. `test/transport/compression.test.ts` fails if that changes.
  */
@@ -25,9 +26,12 @@ const WINDOW_BYTES = 2 ** WINDOW_BITS_MAX
 const SLICE_BYTES = 64 * 1024
 /** Loading the dictionary takes about as long as deflating this many bytes. */
 const DICTIONARY_COST_BYTES = 4 * 1024
+/** A longer message keeps at most an eighth more memory alive than its own. */
+const COPIED_BYTES_MAX = 8 * WINDOW_BYTES
 /** Every flush ends with these bytes, so the sender omits them (RFC 7692, 7.2.1). */
 const FLUSH_MARK = Buffer.of(0, 0, 0xff, 0xff)
 const EMPTY = Buffer.alloc(0)
+const STORED_HEADER_BYTES = 5
 
 type Done = (error: Error | null, result?: Buffer) => void
 
@@ -97,10 +101,13 @@ export class Compression {
 
   #inflate(deflated: Buffer, done: Done): number {
     const maxOutputLength = this.#helloBytesLeft ?? this.#frameBytesMax
-    const options = { maxOutputLength, dictionary: this.#received.dictionary, finishFlush: constants.Z_SYNC_FLUSH }
+    const recent = this.#received.dictionary ?? EMPTY
+    // In several chunks, a short message would take twice as long.
+    const chunkSize = recent.length + constants.Z_DEFAULT_CHUNK
+    const options = { maxOutputLength: recent.length + maxOutputLength, chunkSize, finishFlush: constants.Z_SYNC_FLUSH }
     let message: Buffer
     try {
-      message = inflateRawSync(deflated, options)
+      message = inflateRawSync(afterStoredBlock(recent, deflated), options).subarray(recent.length)
     } catch (error) {
       const why = error instanceof RangeError ? `it exceeds ${maxOutputLength} bytes` : (error as Error).message
       done(new Error(`protocol error: cannot inflate a message: ${why}`))
@@ -108,10 +115,18 @@ export class Compression {
     }
     if (this.#helloBytesLeft !== undefined) this.#helloBytesLeft -= message.length
     this.#received.append(message)
-    // A short result is a view into a whole chunk of zlib, which it would keep alive.
-    done(null, message.length < constants.Z_DEFAULT_CHUNK ? Buffer.from(message) : message)
+    // The result is a view, which would keep the recent bytes and a whole chunk of zlib alive.
+    done(null, message.length < COPIED_BYTES_MAX ? Buffer.from(message) : message)
     return deflated.length + message.length
   }
+}
+
+/** Prepends an uncompressed block (RFC 1951, 3.2.4), to which the deflated blocks can refer as to a dictionary. */
+function afterStoredBlock(stored: Buffer, deflated: Buffer): Buffer {
+  const header = Buffer.alloc(STORED_HEADER_BYTES)
+  header.writeUInt16LE(stored.length, 1)
+  header.writeUInt16LE(stored.length ^ 0xffff, 3)
+  return Buffer.concat([header, stored, deflated])
 }
 
 /** The latest uncompressed bytes of one direction, to which the next message may refer. */

@@ -13,7 +13,7 @@ import { atEnd, scratchFolder } from '../support/cleanup.ts'
 import { startClient, startNode } from '../support/nodes.ts'
 import { PROGRAM, spawnProgram } from '../support/programs.ts'
 import { itNeeds } from '../support/system.ts'
-import { importOf, projectFolder, ROOT } from './programs.ts'
+import { importOf, projectFolder, startUnder } from './programs.ts'
 
 const it = itNeeds('linux')
 
@@ -29,12 +29,6 @@ const COUNTING_NODE = `
   const node = await createNode({ name: 'a', listen: '127.0.0.1:0', dataDir: 'data', logLevel: 'error' })
   console.log('start', await node.update('starts', (starts = 0) => starts + 1))`
 
-function start(runtime: string, permissions: readonly string[], args: readonly string[], cwd: string): Subprocess {
-  const command = runtime === 'deno' ? ['deno', 'run', '--no-prompt', ...permissions] : ['bun']
-  const env = { ...process.env, DO_NOT_TRACK: '1', DENO_NO_UPDATE_CHECK: '1', NO_COLOR: '1' }
-  return spawnProgram(join(ROOT, '.ci/with'), [runtime, ...command, ...args], { cwd, env, mergesOutput: true })
-}
-
 describe.each(['bun', 'deno'])('under %s', (runtime) => {
   it('an embedded node without a folder stores a value, publishes a call for a tracer, and closes', async () => {
     const folder = projectFolder(`
@@ -45,7 +39,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
       tracingChannel('hearsay:call').subscribe({ asyncEnd: (call) => console.log(call.operation, call.key) })
       console.log(await node.get('greeting'))
       await node.close()`)
-    const program = start(runtime, NODE, ['app.mjs'], folder)
+    const program = startUnder(runtime, NODE, ['app.mjs'], folder)
     await program.ended
     expect(program.stdout.text).toBe('get greeting\nhello\n')
   })
@@ -57,16 +51,19 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
       await cluster.pause('n1')
       await cluster.resume('n1')
       await cluster.close()`)
-    expect(await start(runtime, ['--allow-all'], ['app.mjs'], folder).ended).toMatchObject({ code: 0 })
+    expect(await startUnder(runtime, ['--allow-all'], ['app.mjs'], folder).ended).toMatchObject({ code: 0 })
     const action = [...(runtime === 'deno' ? ['deno', 'run', '--allow-all'] : ['bun']), PROGRAM, 'local', 'heal']
-    await start(runtime, ['--allow-all'], [PROGRAM, 'local', 'run', '--nodes', '1', '--', ...action], folder).until(
-      /is whole/,
-    )
+    await startUnder(
+      runtime,
+      ['--allow-all'],
+      [PROGRAM, 'local', 'run', '--nodes', '1', '--', ...action],
+      folder,
+    ).until(/is whole/)
   })
 
   it('an embedded node locks its data folder, and recovers after a crash', async () => {
     const folder = projectFolder(COUNTING_NODE)
-    const startCounting = (): Subprocess => start(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder)
+    const startCounting = (): Subprocess => startUnder(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder)
     const first = startCounting()
     await first.until(/start 1/)
     await startCounting().until(/uses the data folder/)
@@ -78,7 +75,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
   it('an embedded node respects the lock of a node under Node.js', async () => {
     const folder = projectFolder(COUNTING_NODE)
     await startNode({ name: 'a', dataDir: join(folder, 'data') })
-    await start(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder).until(new RegExp(`pid ${process.pid}`))
+    await startUnder(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder).until(new RegExp(`pid ${process.pid}`))
   })
 
   it('a client writes, and closes', async () => {
@@ -88,7 +85,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
       const kv = connect('${node.url}')
       await kv.put('greeting', 'hello')
       await kv.close()`)
-    const program = start(runtime, CLIENT, ['app.mjs'], folder)
+    const program = startUnder(runtime, CLIENT, ['app.mjs'], folder)
     expect((await program.ended).code, program.stdout.text).toBe(0)
     expect(await node.get('greeting')).toBe('hello')
   })
@@ -97,7 +94,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
     const folder = scratchFolder()
     const peer = await startNode({ name: 'b' })
     const flags = ['--name', 'a', '--data-dir', 'data', '--resp', '127.0.0.1:0', '--seeds', peer.url]
-    const server = start(runtime, COMMAND, [...SERVE, ...flags], folder)
+    const server = startUnder(runtime, COMMAND, [...SERVE, ...flags], folder)
     const [, url = ''] = await server.until(SERVING_AT)
     await startClient(url).put('greeting', 'hello')
     await expect.poll(() => peer.get('greeting')).toBe('hello')
@@ -109,7 +106,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
     redis.end('PING\r\n')
     expect(String(await once(redis, 'data'))).toBe('+PONG\r\n')
 
-    await start(runtime, COMMAND, [PROGRAM, 'get', 'greeting', '--url', url], folder).until(/^"?hello/)
+    await startUnder(runtime, COMMAND, [PROGRAM, 'get', 'greeting', '--url', url], folder).until(/^"?hello/)
     server.child.kill('SIGTERM')
     expect((await server.ended).code).toBe(0)
   })
@@ -122,7 +119,12 @@ it('the command under Bun dials and accepts links with a secret', async () => {
   writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 })
   const peer = await startNode({ name: 'b', secret })
   await peer.put('greeting', 'hello')
-  const server = start('bun', [], [...SERVE, '--name', 'a', '--secret-file', 'secret', '--seeds', peer.url], folder)
+  const server = startUnder(
+    'bun',
+    [],
+    [...SERVE, '--name', 'a', '--secret-file', 'secret', '--seeds', peer.url],
+    folder,
+  )
   const [, url = ''] = await server.until(SERVING_AT)
   const client = startClient(url, { secret, discover: false })
   await expect.poll(() => client.get('greeting')).toBe('hello')
@@ -130,5 +132,5 @@ it('the command under Bun dials and accepts links with a secret', async () => {
 
 it('Deno refuses a data folder whose path is too long for the socket of its lock', async () => {
   const folder = projectFolder(COUNTING_NODE.replace("'data'", `'data/${'x'.repeat(64)}'`))
-  await start('deno', NODE_WITH_FOLDER, ['app.mjs'], folder).until(/its path may have at most 64 bytes/)
+  await startUnder('deno', NODE_WITH_FOLDER, ['app.mjs'], folder).until(/its path may have at most 64 bytes/)
 })

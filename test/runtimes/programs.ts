@@ -3,7 +3,9 @@
 import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { scratchFolder } from '../support/cleanup.ts'
+import { spawnProgram } from '../support/programs.ts'
 
 export const ROOT: string = join(import.meta.dirname, '../..')
 
@@ -26,4 +28,19 @@ export function projectFolder(source: string): string {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { pino: '*', 'prom-client': '*' } }))
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   return folder
+}
+
+/** Runs a program under `bun`, `deno` or this `node`. Only Deno gets the `permissions`. */
+export function startUnder(
+  runtime: string,
+  permissions: readonly string[],
+  args: readonly string[],
+  cwd: string,
+  variables: Readonly<Record<string, string>> = {},
+): Subprocess {
+  const env = { ...process.env, DO_NOT_TRACK: '1', DENO_NO_UPDATE_CHECK: '1', NO_COLOR: '1', ...variables }
+  const options = { cwd, env, mergesOutput: true }
+  if (runtime === 'node') return spawnProgram(process.execPath, args, options)
+  const command = runtime === 'deno' ? ['deno', 'run', '--no-prompt', ...permissions] : ['bun']
+  return spawnProgram(join(ROOT, '.ci/with'), [runtime, ...command, ...args], options)
 }
