@@ -61,6 +61,21 @@ describe.each(['json', 'string', 'bytes', 'msgpack'])('a copy with the codec %s'
   })
 })
 
+describe('the MessagePack number 53', () => {
+  it.each([
+    ['a record', '{"key":"k","value":53}', '35'],
+    ['an array of records', '[{"key":"k", "value": 53 }]', '35'],
+    ['a record with a copy', '{"key":"k","value":53,"exactBase64":"zDU="}', 'cc35'],
+    ['an edited record', '{"key":"k","value":53,"exactBase64":"zDQ="}', 'cc35'],
+    ['a table', 'key,value\nk,53\n', 'cc35'],
+    ['an object', '{"k":53}', 'cc35'],
+    ['a record of Consul', '[{"key":"k","flags":0,"value":"NTM="}]', 'cc35'],
+  ])('is imported from %s', async (_, stdin, hex) => {
+    await run(['import', '--codec', 'msgpack'], { env, stdin })
+    expect(Buffer.from((await node.sub('', bytes).get('k')) ?? []).toString('hex')).toBe(hex)
+  })
+})
+
 describe('an exported record', () => {
   const STORED = '{\n  "id": 9007199254740993\n}\n'
 

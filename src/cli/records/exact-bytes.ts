@@ -1,10 +1,10 @@
 /**
  * Preserves the stored bytes that the `value` of a record cannot express: line breaks in JSON, whitespace around it, and
- * MessagePack floats that look like integers. Such a record also has the bytes in `exactBase64`. They are imported only
+ * MessagePack numbers that have several forms. Such a record also has the bytes in `exactBase64`. They are imported only
  * while they still match `value`, so they never override an edit.
  */
 
-import { toMsgpack } from '../terminal/msgpack-form.ts'
+import { oneByteForm, toMsgpack } from '../terminal/msgpack-form.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
 import { compactJson } from './json-splitter.ts'
 
@@ -14,11 +14,23 @@ export const EXACT_FIELD = 'exactBase64'
 export function exactCopy(codec: CodecName, stored: Uint8Array, json: string): string | undefined {
   if (codec !== 'json' && codec !== 'msgpack') return undefined
   const imported = codec === 'json' ? Buffer.from(json.trim()) : toMsgpack(JSON.parse(json))
-  return Buffer.compare(imported, stored) === 0 ? undefined : `"${Buffer.from(stored).toString('base64')}"`
+  // Without a copy, 0.7.0 imports these numbers in two bytes, and all other versions in one.
+  const isAmbiguous = codec === 'msgpack' && oneByteForm(json) !== undefined
+  const needsCopy = isAmbiguous || Buffer.compare(imported, stored) !== 0
+  return needsCopy ? `"${Buffer.from(stored).toString('base64')}"` : undefined
+}
+
+/**
+ * Returns the bytes of an exported value if encoding `json` would not restore them. Exports before 0.7.0 have no copy of
+ * a MessagePack number in one byte, which may be a counter.
+ */
+export function exportedBytes(codec: CodecName, copy: unknown, json: string): Uint8Array | undefined {
+  if (copy !== undefined) return matchingCopy(codec, copy, json)
+  return codec === 'msgpack' ? oneByteForm(json) : undefined
 }
 
 /** Decodes the result of `exactCopy`. Returns `undefined` if it differs from `json` in more than whitespace. */
-export function matchingCopy(codec: CodecName, copy: unknown, json: string): Uint8Array | undefined {
+function matchingCopy(codec: CodecName, copy: unknown, json: string): Uint8Array | undefined {
   const bytes = typeof copy === 'string' ? fromBase64(copy) : undefined
   const exported = bytes && toJsonText(codec, bytes)
   // Comparing parsed values would miss an edit in the last digits of a long number.

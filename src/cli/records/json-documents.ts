@@ -83,7 +83,7 @@ function* objectItems(
     if (list !== undefined) yield* arrayItems(text, list.end - list.text.length, toLine)
   } else {
     for (const { name, text: value, start, end: valueEnd } of members) {
-      yield { ...toLine(start, valueEnd, `{"key":${name},"value":${value}}`), notes: [MAP_NOTE] }
+      yield { ...toLine(start, valueEnd, `{"key":${name},"value":${value}}`), notes: [MAP_NOTE], isConverted: true }
     }
   }
   return end

@@ -113,7 +113,7 @@ export async function* readTable(
     for await (const line of readLines(spool.bytes())) {
       const row: Row = JSON.parse(textOfLine(line))
       const { number, next, fault } = row
-      yield { number, next, fault, text: toJson(row, columns, form, isObject), notes }
+      yield { number, next, fault, text: toJson(row, columns, form, isObject), notes, isConverted: true }
     }
     yield { number: lastLine, text: '' }
   } finally {

@@ -28,6 +28,14 @@ export function toMsgpack(value: unknown): Uint8Array {
 }
 
 /**
+ * The numbers 48 to 57 have two forms. The codec writes two bytes, because the one-byte form is also the text of a digit,
+ * and so the total of a counter. Returns that byte, or `undefined` for any other JSON.
+ */
+export function oneByteForm(json: string): Uint8Array | undefined {
+  return /^(?:4[89]|5[0-7])$/.test(json) ? Uint8Array.of(Number(json)) : undefined
+}
+
+/**
  * Returns JSON that encodes to the same bytes, or `undefined`. The comparison allows for large integers that were
  * stored as floats, and for the one-byte forms of 48 to 57, which the codec avoids.
  */
