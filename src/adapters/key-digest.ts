@@ -4,7 +4,7 @@
  * different strings never map to the same key.
  */
 
-import { usableProcess } from '../client/calls/global-process.ts'
+import { usableProcess } from '../client/calls/runtime-globals.ts'
 import type { Store } from '../client/store/store.ts'
 
 /** Precedes a digest. A key that contains this mark is hashed too, so that it cannot impersonate another key. */

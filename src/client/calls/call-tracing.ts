@@ -5,7 +5,7 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
-import { usableProcess } from './global-process.ts'
+import { usableProcess } from './runtime-globals.ts'
 
 /** The context of a call on the tracing channel `hearsay:call`. All events of one call get the same object. */
 export interface TracedCall {

@@ -6,7 +6,7 @@
  * reads and writes never come here.
  */
 
-import { usableProcess } from './global-process.ts'
+import { usableProcess } from './runtime-globals.ts'
 
 /** Edge runtimes have this global, but no usable `process`. */
 interface EdgeGlobals {

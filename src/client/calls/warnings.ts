@@ -1,6 +1,6 @@
 /** Warnings about a program's input. Each is printed once in a process, so a call in a loop cannot flood a log. */
 
-import { usableProcess } from './global-process.ts'
+import { usableProcess } from './runtime-globals.ts'
 
 const WARNINGS_MAX = 500
 
