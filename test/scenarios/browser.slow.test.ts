@@ -96,6 +96,22 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     })
   })
 
+  it('stores the write of each page load, although the page replaces Math.random, crypto and the time', async () => {
+    const node = await startNode({ pages: ['*'] })
+    const stubs = `
+      Math.random = () => 0.5
+      crypto.getRandomValues = (array) => array
+      Date.now = () => 1_800_000_000_000
+      performance.now = () => 0
+      Object.defineProperty(performance, 'timeOrigin', { value: 0 })`
+    for (const key of ['first', 'second']) {
+      await browser.open(`http://localhost:${port}/`)
+      await browser.evaluate(`${stubs};${script}`)
+      await browser.evaluate(`exported.connect('${node.url}').put('${key}', 1)`)
+    }
+    expect(await node.getMany(['first', 'second'])).toEqual([1, 1])
+  })
+
   describe('a device', () => {
     const onPage = (body: string): Promise<unknown> => openPage().then(() => asDevice(body))
 

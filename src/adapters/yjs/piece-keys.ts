@@ -3,6 +3,8 @@
  * write the same keys, so neither their format nor the size of a piece may change.
  */
 
+import { universalRng } from '../../client/universal-rng.ts'
+
 /** The end of a key that holds a piece of an update: `#ID.INDEX.COUNT`. */
 const PIECE_KEY = /#(\w+)\.(0|[1-9]\d{0,4})\.([1-9]\d{0,4})$/
 
@@ -68,6 +70,6 @@ export class PieceKeys {
 }
 
 function drawAuthor(): string {
-  const numbers = crypto.getRandomValues(new Uint32Array(AUTHOR_DIGITS))
-  return Array.from(numbers, (number) => DIGITS.charAt(number % DIGITS.length)).join('')
+  const drawDigit = (): string => DIGITS.charAt(Math.floor(universalRng() * DIGITS.length))
+  return Array.from({ length: AUTHOR_DIGITS }, drawDigit).join('')
 }
