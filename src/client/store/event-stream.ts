@@ -27,6 +27,10 @@ export abstract class EventStream<E> implements AsyncIterableIterator<E>, AsyncD
     return this.#isOver
   }
 
+  protected get hasWaitingReader(): boolean {
+    return this.#readers.length > 0
+  }
+
   /** Removes and returns the next queued event, if there is one. An exception ends the stream. */
   protected abstract take(): E | undefined
   /** Called after events were delivered to the pending readers. */

@@ -1,9 +1,13 @@
 /**
  * The reader's end of a subscription. Messages are not stored anywhere, so a slow reader loses the oldest ones and
  * receives a `gap` in their place.
+ *
+ * One turn of the event loop can deliver more messages than the limits allow before even the fastest reader runs. A
+ * reader that has been waiting for messages therefore gets higher limits until the end of that turn.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
+import type { Timers } from '../../core/ports.ts'
 import type { KeyPrefix } from '../calls/key-prefix.ts'
 import { LEFT_OUT, type LenientDecode } from '../codecs/value-decoder.ts'
 import type { ByteMessage, MessageSink } from './byte-store.ts'
@@ -15,8 +19,12 @@ import type { StreamOwner } from './watch-stream.ts'
 export const MESSAGES_WAITING_MAX = 1_000
 /** The maximum total size of their channels and values. A single message may exceed it. */
 export const MESSAGE_BYTES_WAITING_MAX: number = 8 * 1024 * 1024
+/** Both limits are this many times higher during a burst. */
+export const BURST_FACTOR = 10
 
-type MessageStreamOwner = Pick<StreamOwner, 'onEnd' | 'onReady'>
+interface MessageStreamOwner extends Pick<StreamOwner, 'onEnd' | 'onReady'> {
+  readonly timers: Pick<Timers, 'afterTurn'>
+}
 
 export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Subscription<V>, MessageSink {
   readonly ready: Promise<void>
@@ -26,6 +34,8 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   readonly #isWanted: (channel: string) => boolean
   #messages: ByteMessage[] = []
   #bytes = 0
+  /** A reader earns one burst by waiting for a message, so a stalled reader gets no further ones. */
+  #burst: 'unearned' | 'earned' | 'running' = 'unearned'
   /** Whether the reader must receive a `gap` before the next message. */
   #hasGap = false
   #setReady = (): void => {}
@@ -59,11 +69,9 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
     if (this.isOver || !this.#isWanted(message.channel)) return
     this.#messages.push(message)
     this.#bytes += sizeOf(message)
-    while (this.#messages.length > MESSAGES_WAITING_MAX || this.#bytes > MESSAGE_BYTES_WAITING_MAX) {
-      if (this.#messages.length === 1) break
-      this.#takeMessage()
-      this.#hasGap = true
-    }
+    if (this.#burst === 'unearned' && this.hasWaitingReader) this.#burst = 'earned'
+    if (this.#burst === 'earned' && this.#exceedsLimits(1)) this.#beginBurst()
+    this.#dropOldest()
     this.wake()
   }
 
@@ -100,6 +108,27 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
 
   protected left(): void {
     this.#owner.onEnd()
+  }
+
+  #beginBurst(): void {
+    this.#burst = 'running'
+    this.#owner.timers.afterTurn(() => {
+      this.#burst = this.hasWaitingReader ? 'earned' : 'unearned'
+      this.#dropOldest()
+    })
+  }
+
+  #dropOldest(): void {
+    const factor = this.#burst === 'running' ? BURST_FACTOR : 1
+    while (this.#exceedsLimits(factor)) {
+      this.#takeMessage()
+      this.#hasGap = true
+    }
+  }
+
+  #exceedsLimits(factor: number): boolean {
+    const count = this.#messages.length
+    return count > factor * MESSAGES_WAITING_MAX || (count > 1 && this.#bytes > factor * MESSAGE_BYTES_WAITING_MAX)
   }
 
   #takeMessage(): ByteMessage {

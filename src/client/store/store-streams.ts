@@ -25,6 +25,13 @@ interface Ending {
   readonly fail: End
 }
 
+interface OpenStreamOwner {
+  readonly end: End
+  readonly timers: Timers
+  onEnd(): void
+  onReady(): void
+}
+
 interface OwningStore {
   isClosed(): boolean
   checkOpen(): void
@@ -86,7 +93,7 @@ export class StoreStreams {
         onReady,
         onRoom: () => handle.resume(),
         onCursor: () => handle.pushCursor?.(),
-        ageMs: () => handle.ageMs(),
+        ageMs: () => Math.max(handle.ageMs(), handle.uncertainMs?.() ?? 0),
         isBehindReads: () => handle.isBehindReads?.() === true,
         pushAhead: (key: string | undefined) => handle.pushAhead?.(key),
       }
@@ -106,7 +113,7 @@ export class StoreStreams {
   keepOpen<R extends Ending>(
     options: CallOptions,
     trace: BeginTrace | undefined,
-    open: (owner: { end: End; onEnd(): void; onReady(): void }) => readonly [reader: R, stop: () => void],
+    open: (owner: OpenStreamOwner) => readonly [reader: R, stop: () => void],
   ): R {
     this.#store.checkOpen()
     const { signal, timeout } = options
@@ -128,7 +135,7 @@ export class StoreStreams {
       cancel()
       endTrace?.()
     }
-    const [reader, stop] = open({ end, onEnd, onReady })
+    const [reader, stop] = open({ end, onEnd, onReady, timers: this.#timers })
     const endTrace = trace?.()
     if (timeout !== undefined) {
       cancel = this.#timers.after(Math.min(timeout, TIMEOUT_MS_MAX), () => end(timeoutError(timeout, false)))
