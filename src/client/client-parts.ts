@@ -27,6 +27,7 @@ export interface ClientParts<V> {
     | 'observers'
     | 'dialProgressMs'
     | 'heardMs'
+    | 'uncertainMs'
     | 'lastCode'
     | 'lastReason'
   >

@@ -55,8 +55,16 @@ export class ClusterLink {
   }
 
   get ageMs(): number {
-    if (this.#device.entries.isFull) return Number.POSITIVE_INFINITY
-    return this.isCurrent ? 0 : Math.max(0, this.#device.clock.wallMs() - (this.#savedMs ?? Number.NEGATIVE_INFINITY))
+    const { entries, link, clock } = this.#device
+    if (entries.isFull) return Number.POSITIVE_INFINITY
+    if (this.isCurrent) return link.uncertainMs
+    return Math.max(0, clock.wallMs() - (this.#savedMs ?? Number.NEGATIVE_INFINITY))
+  }
+
+  /** The Unix time up to which the entries are known to be complete. */
+  #completeUntilMs(): number | undefined {
+    const { link, clock } = this.#device
+    return this.isCurrent ? clock.wallMs() - Math.ceil(link.uncertainMs) : this.#savedMs
   }
 
   get error(): HearsayError | undefined {
@@ -123,10 +131,10 @@ export class ClusterLink {
   }
 
   takeRecord(isWhole: boolean, isLast: boolean): EntriesRecord | undefined {
-    const { entries, time, clock, isKeeper } = this.#device
+    const { entries, time, isKeeper } = this.#device
     entries.mustSaveAll ||= isWhole
     if (!isKeeper() || entries.isFull) return undefined
-    const savedMs = this.isCurrent ? clock.wallMs() : this.#savedMs
+    const savedMs = this.#completeUntilMs()
     return entries.takeRecord({ savedMs, behindMs: time.behindMs, valueBytesMax: this.valueBytesMax }, isLast)
   }
 
@@ -228,7 +236,7 @@ export class ClusterLink {
 
   #disconnect(): void {
     if (this.#node === undefined) return
-    if (this.isCurrent) this.#savedMs = this.#device.clock.wallMs()
+    this.#savedMs = this.#completeUntilMs()
     const lastedMs = this.#node.ageMs
     this.#patienceMs = lastedMs >= PATIENCE_MS ? PATIENCE_MS : Math.max(PATIENCE_MS_MIN, this.#patienceMs - lastedMs)
     this.#session?.watch.stop()

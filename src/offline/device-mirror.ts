@@ -221,6 +221,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     return {
       prefix: prefix.prefix,
       codec,
+      isCurrent: () => this.#link.isCurrent && !entries.isFull,
       versionOf: (key) => entries.live(prefix.full(key)),
       isStaged: (key) => entries.isStaged(prefix.full(key)),
       withdraw: (key) => {

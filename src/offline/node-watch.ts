@@ -3,13 +3,13 @@
  * has but the cluster has lost, for example because a backup was restored.
  */
 
+import { readClaims } from '../client/connection/token-claims.ts'
 import type { WatchHandle, WatchItem, WatchSink } from '../client/store/byte-store.ts'
 import { isCursor } from '../client/store/watch-stream.ts'
 import { HearsayError } from '../core/errors.ts'
 import { type Entry, isExpired } from '../core/model/entry.ts'
 import type { WatchCursor } from '../core/state/watch-cursors.ts'
 import { type ConnectedNode, PROBE } from './connected-node.ts'
-import { fromUnits } from './storage/byte-text.ts'
 
 /** The delay before restarting a watch that the node has ended. */
 const RETRY_MS = 1_000
@@ -235,13 +235,7 @@ async function askEach(entries: readonly Entry[], ask: (entry: Entry) => Promise
 
 /** Returns the prefixes under `prefix` that the token may read. The node has already verified its signature. */
 function readableBelow(prefix: string, token: string | undefined): readonly string[] {
-  try {
-    const text = atob(token?.split('.')[1]?.replaceAll('-', '+').replaceAll('_', '/') ?? '')
-    const { read = [], write = [] } = JSON.parse(new TextDecoder().decode(fromUnits(text)))
-    const all = [...new Set<string>([...read, ...write])].filter((one) => one.startsWith(prefix) && one !== prefix)
-    return all.filter((one) => !all.some((other) => other !== one && one.startsWith(other))).sort()
-  } catch {
-    // The caller then reports that the token may not read any key.
-    return []
-  }
+  const { read = [], write = [] } = readClaims(token)
+  const all = [...new Set([...read, ...write])].filter((one) => one.startsWith(prefix) && one !== prefix)
+  return all.filter((one) => !all.some((other) => other !== one && one.startsWith(other))).sort()
 }

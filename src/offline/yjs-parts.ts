@@ -7,6 +7,8 @@ import type { Version } from '../core/model/entry.ts'
 export interface YjsParts {
   readonly prefix: string
   readonly codec: Codec<unknown>
+  /** Whether the mirror has caught up with its node. Unlike `ageMs`, this is not affected by a pause of the process. */
+  isCurrent(): boolean
   /** The version of the value received from the nodes, if there is one. */
   versionOf(key: string): Version | undefined
   /** Whether the nodes have changed the key, and the mirror does not show that yet. */

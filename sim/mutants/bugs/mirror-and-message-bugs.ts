@@ -3,7 +3,6 @@
 import type { Mutant } from './mutant.ts'
 
 const MIRROR = 'src/client/store/live-mirror.ts'
-const WATCHES = 'src/client/connection/remote-watches.ts'
 const SUBSCRIPTIONS = 'src/client/connection/remote-messages.ts'
 const HELD_MESSAGES = 'src/host/messages/held-messages.ts'
 
@@ -36,9 +35,9 @@ const BUGS: readonly Mutant[] = [
     id: 'mirror-age-without-silence',
     checker: 'I39',
     text: 'The age of a mirror leaves out the time for which its connection was silent before it broke.',
-    file: WATCHES,
-    find: 'this.#getLink().heardMs',
-    replace: 'this.#clock.monoMs()',
+    file: 'src/client/connection/pause-detector.ts',
+    find: 'Math.min(this.#heardMs, this.#unconfirmedSinceMs ?? this.#heardMs)',
+    replace: 'this.nowMs()',
   },
   {
     id: 'message-before-its-writes',

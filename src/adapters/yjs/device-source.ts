@@ -52,7 +52,7 @@ export class DeviceSource implements Source {
   }
 
   get isCurrent(): boolean {
-    return this.#isConnected && this.isLoaded && this.#device.mirror.ageMs === 0
+    return this.#isConnected && this.isLoaded && this.#device.isCurrent()
   }
 
   connect(): void {

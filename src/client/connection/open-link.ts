@@ -3,13 +3,15 @@
  * long frames. Nothing of it remains after `end`.
  */
 
-import type { Clock, Timers } from '../../core/ports.ts'
+import type { Timers } from '../../core/ports.ts'
 import { joinBytes } from '../../core/store/table/copy-bytes.ts'
 import { encodeClientFrame } from '../../wire/client/codec.ts'
 import type { NodeHello, Reply, Request } from '../../wire/client/messages.ts'
 import { supports } from '../../wire/client/requests.ts'
 import { FRAME_BYTES_MAX } from '../../wire/encoding/limits.ts'
 import type { Dial } from './node-search.ts'
+import { PAUSE_MS, type PauseDetector } from './pause-detector.ts'
+import { readClaims } from './token-claims.ts'
 
 /**
  * The interval at which the client checks the link for silence. It sends a ping after two silent intervals, and drops
@@ -18,11 +20,7 @@ import type { Dial } from './node-search.ts'
 const SILENCE_CHECK_MS = 2_000
 const CHECKS_BEFORE_PING = 2
 const CHECKS_BEFORE_DEAD = 4
-/**
- * A check that is this late indicates that the process or machine was suspended. A firewall may have silently dropped
- * the connection in the meantime, so the node must reply to a ping promptly.
- */
-const SLEPT_MS = 2 * SILENCE_CHECK_MS
+/** A firewall may silently drop the connection during a pause of the process, so the node must then reply promptly. */
 const WAKE_ANSWER_MS = 1_000
 /**
  * A connection is considered stable after this many checks (40 s). Switching away from it starts a new search that
@@ -36,7 +34,7 @@ const TRACK = { kind: 'track', id: 1 } as const
 
 interface LinkOwner {
   readonly timers: Timers
-  readonly clock: Clock
+  readonly pauses: PauseDetector
   /** The round-trip time of the handshake. */
   readonly roundTripMs: number
   nextId(): number
@@ -50,14 +48,16 @@ export class OpenLink {
   readonly dial: Dial
   readonly url: string
   readonly node: NodeHello
+  /** The name under which the client has authenticated, or empty without a token. It is part of idempotency keys. */
+  readonly tokenName: string
   readonly #owner: LinkOwner
   /** The bytes of a frame that arrives in pieces. */
   readonly #pieces: Uint8Array[] = []
   #piecesBytes = 0
   #checks = 0
   #silentChecks = 0
-  /** The time of the latest silence check by both clocks, since the monotonic one may stop while the machine sleeps. */
-  #lastCheck = { monoMs: 0, wallMs: 0, receivedBytes: 0 as number | undefined }
+  /** The latest silence check, in the time of `pauses`. */
+  #lastCheck = { atMs: 0, receivedBytes: 0 as number | undefined }
   /** The unanswered ping that was sent after a sleep or by `suspect`. */
   #urgentPing: { readonly id: number; readonly verdict: 'dead' | 'frozen' } | undefined
   #cancelCheck: () => void = () => {}
@@ -66,7 +66,9 @@ export class OpenLink {
     this.dial = dial
     this.url = dial.url
     this.node = node
+    this.tokenName = tokenNameOf(dial)
     this.#owner = owner
+    owner.pauses.opened()
     this.#scheduleCheck(SILENCE_CHECK_MS)
     const settings: Request[] = []
     if (supports(node.features, 'pace')) settings.push(PACE)
@@ -83,11 +85,22 @@ export class OpenLink {
     this.#owner.transmit(frame)
   }
 
+  /** How long ago a pause began after which the node has not answered a ping, or 0. */
+  unconfirmedMs(): number {
+    const { pauses } = this.#owner
+    const unconfirmedMs = pauses.unconfirmedMs()
+    // Do not wait for the next check, which comes only once a minute in a hidden tab.
+    if (pauses.needsPing) this.#ping()
+    return unconfirmedMs
+  }
+
   heard(): void {
+    this.#owner.pauses.heard()
     this.#silentChecks = 0
   }
 
   answered(id: number): void {
+    this.#owner.pauses.answered(id)
     if (id === this.#urgentPing?.id) this.#urgentPing = undefined
   }
 
@@ -127,27 +140,27 @@ export class OpenLink {
       return
     }
     this.#scheduleCheck(this.#urgentPing === undefined ? SILENCE_CHECK_MS : WAKE_ANSWER_MS)
-    if (this.#silentChecks === CHECKS_BEFORE_PING) this.#ping()
+    if (this.#silentChecks === CHECKS_BEFORE_PING || this.#owner.pauses.needsPing) this.#ping()
     this.#owner.checked('alive')
   }
 
   #scheduleCheck(ms: number): void {
-    const { clock, timers } = this.#owner
-    this.#lastCheck = { monoMs: clock.monoMs(), wallMs: clock.wallMs(), receivedBytes: this.dial.link?.receivedBytes }
+    const { pauses, timers } = this.#owner
+    this.#lastCheck = { atMs: pauses.noteRunning(), receivedBytes: this.dial.link?.receivedBytes }
     this.#cancelCheck()
     this.#cancelCheck = timers.after(ms, () => this.#checkSilence())
   }
 
   #ping(): number {
     const id = this.#owner.nextId()
-    this.send(encodeClientFrame({ kind: 'ping', id }))
+    this.#owner.pauses.pinged(id)
+    // Unlike `send`, this starts no probe: a busy program that reads an age could not receive the reply in time.
+    this.#owner.transmit(encodeClientFrame({ kind: 'ping', id }))
     return id
   }
 
   #hasSlept(): boolean {
-    const { clock } = this.#owner
-    const { monoMs, wallMs } = this.#lastCheck
-    return Math.max(clock.monoMs() - monoMs, clock.wallMs() - wallMs) > SILENCE_CHECK_MS + SLEPT_MS
+    return this.#owner.pauses.nowMs() - this.#lastCheck.atMs > PAUSE_MS
   }
 
   /** `verdict` applies unless the node answers promptly. */
@@ -156,4 +169,10 @@ export class OpenLink {
     this.#scheduleCheck(WAKE_ANSWER_MS + 2 * this.#owner.roundTripMs)
     this.#urgentPing = { id: this.#ping(), verdict }
   }
+}
+
+/** A node ignores the token on a link with a secret. If a token cannot be read, its whole text stands for the name. */
+function tokenNameOf({ link, token }: Dial): string {
+  const usesToken = token !== undefined && link?.takesToken === true && link.secretId === undefined
+  return usesToken ? (readClaims(token).sub ?? token) : ''
 }

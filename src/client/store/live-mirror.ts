@@ -13,6 +13,7 @@ import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
 import { closedError } from '../calls/call-options.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { warnOnce } from '../calls/warnings.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
 import type { MirrorOptions, SnapshotMirror } from './store.ts'
@@ -24,6 +25,8 @@ export const MIRROR_BYTES_MAX: number = 64 * 1024 * 1024
 const MIRROR_KEY_BYTES = 200
 /** These methods are bound to the mirror, because React calls them as plain functions. */
 const DETACHABLE = ['subscribe', 'snapshot', 'close', 'get', 'has', 'keys', 'values', 'entries', 'forEach'] as const
+const ENDED_BY_TOKEN =
+  'a mirror has ended with ERR_NOT_ALLOWED, and no longer follows the store: await its `closed`, and open a new mirror when you have a valid token'
 
 export interface MirrorOwner {
   /** The whole current state has arrived. */
@@ -37,8 +40,8 @@ export interface MirrorOwner {
 }
 
 export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, WatchSink {
-  readonly ready: Promise<this>
-  readonly closed: Promise<HearsayError>
+  declare readonly ready: Promise<this>
+  declare readonly closed: Promise<HearsayError>
   declare readonly ageMs: number
   readonly #followed: Followed<V>
   readonly #bytesMax: number
@@ -55,6 +58,9 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   /** Set from a `reset` until the new state is complete. */
   #reload: { readonly error?: HearsayError } | undefined
   #isOver = false
+  #wasReady = false
+  /** The promises that the program has accessed, and through which it can therefore learn of the end. */
+  readonly #accessed = new Set<'ready' | 'closed'>()
   #snapshot: ReadonlyMap<string, V> | undefined
   #setReady = (_: this): void => {}
   #setClosed = (_: HearsayError): void => {}
@@ -69,15 +75,17 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     this.#followed = followed
     this.#bytesMax = bytesMax
     this.#owner = owner
-    this.closed = new Promise((resolve) => {
+    const closed = new Promise<HearsayError>((resolve) => {
       this.#setClosed = resolve
     })
-    this.ready = new Promise((resolve, reject) => {
+    const ready = new Promise<this>((resolve, reject) => {
       this.#setReady = resolve
-      void this.closed.then(reject)
+      void closed.then(reject)
     })
     // An application that never awaits `ready` receives the error through `closed`.
-    this.ready.catch(() => {})
+    ready.catch(() => {})
+    this.#expose('ready', ready)
+    this.#expose('closed', closed)
     // Unlike fields, these properties do not show when a mirror is printed or compared.
     for (const name of DETACHABLE)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true })
@@ -179,6 +187,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     if (item === 'ready') {
       for (const key of super.keys()) if (!this.#sizes.has(key)) this.#stage(key, LEFT_OUT)
       this.#reportReload()
+      this.#wasReady = true
       this.#owner.onReady()
       this.#setReady(this)
       return
@@ -216,9 +225,19 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   }
 
   fail(error: HearsayError): void {
+    const isNoticed = this.#accessed.has('closed') || (this.#accessed.has('ready') && !this.#wasReady)
+    if (error.code === 'ERR_NOT_ALLOWED' && !isNoticed) warnOnce(ENDED_BY_TOKEN)
     this.#isOver = true
     this.#staged.clear()
     this.#setClosed(error)
+  }
+
+  #expose(name: 'ready' | 'closed', promise: Promise<unknown>): void {
+    const get = (): Promise<unknown> => {
+      this.#accessed.add(name)
+      return promise
+    }
+    Object.defineProperty(this, name, { get, enumerable: true, configurable: true })
   }
 
   /** `onReset` runs in a microtask, ahead of the listeners and of code that awaits `ready`. */

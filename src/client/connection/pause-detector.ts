@@ -1,0 +1,90 @@
+/**
+ * Notices that the process was frozen or its machine asleep, and tracks up to when the client has received everything
+ * that its node sent. After a pause, the connection may be dead, and a frame proves nothing because it may have waited in
+ * the socket. Only the reply to a ping shows that the client has caught up, and only to the time of that ping.
+ */
+
+import type { Clock } from '../../core/ports.ts'
+
+/** An open link is checked every 2 s, so a process that shows no sign of running for this long was paused. */
+export const PAUSE_MS = 6_000
+/** The wall clock must gain this much on the monotonic one to count as a sleep. Less is rounding or drift. */
+const SLEEP_MS_MIN = 1_000
+
+/** All times are those of `nowMs`. */
+export class PauseDetector {
+  readonly #clock: Clock
+  #wallOffsetMs: number
+  #sleptMs = 0
+  #runningMs = 0
+  #heardMs = 0
+  /** The start of a pause, until a prompt reply to a ping has confirmed the connection. */
+  #unconfirmedSinceMs: number | undefined
+  /** When each unanswered ping of the current connection was sent, by id. */
+  readonly #pings = new Map<number, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#wallOffsetMs = clock.wallMs() - clock.monoMs()
+  }
+
+  /** A monotonic time that includes sleeps of the machine, during which only the wall clock may advance. */
+  nowMs(): number {
+    const monoMs = this.#clock.monoMs()
+    const wallOffsetMs = this.#clock.wallMs() - monoMs
+    const gainedMs = wallOffsetMs - this.#wallOffsetMs
+    if (gainedMs >= SLEEP_MS_MIN) this.#sleptMs += gainedMs
+    this.#wallOffsetMs = wallOffsetMs
+    return monoMs + this.#sleptMs
+  }
+
+  /** How long ago an unconfirmed pause began, or 0 if there is none. */
+  unconfirmedMs(): number {
+    const nowMs = this.noteRunning()
+    return nowMs - (this.#unconfirmedSinceMs ?? nowMs)
+  }
+
+  /** If the connection has ended, the time from which the client may lack frames. */
+  get completeUntilMs(): number {
+    return Math.min(this.#heardMs, this.#unconfirmedSinceMs ?? this.#heardMs)
+  }
+
+  /** Whether there is an unconfirmed pause, and no ping in flight. */
+  get needsPing(): boolean {
+    return this.#unconfirmedSinceMs !== undefined && this.#pings.size === 0
+  }
+
+  /** A new connection has opened. Earlier pauses do not concern it. */
+  opened(): void {
+    this.#runningMs = this.nowMs()
+    this.#heardMs = this.#runningMs
+    this.#unconfirmedSinceMs = undefined
+    this.#pings.clear()
+  }
+
+  /** Returns the current time. */
+  noteRunning(): number {
+    const nowMs = this.nowMs()
+    if (nowMs - this.#runningMs > PAUSE_MS) this.#unconfirmedSinceMs ??= this.#runningMs
+    this.#runningMs = nowMs
+    return nowMs
+  }
+
+  heard(): void {
+    this.#heardMs = this.noteRunning()
+  }
+
+  pinged(id: number): void {
+    this.#pings.set(id, this.noteRunning())
+  }
+
+  /** Called with the id of every reply, after `heard`. */
+  answered(id: number): void {
+    const sentMs = this.#pings.size === 0 ? undefined : this.#pings.get(id)
+    if (sentMs === undefined) return
+    this.#pings.delete(id)
+    if (this.#unconfirmedSinceMs === undefined) return
+    const mayHaveWaitedInSocket = this.#heardMs - sentMs > PAUSE_MS
+    this.#unconfirmedSinceMs = mayHaveWaitedInSocket ? sentMs : undefined
+  }
+}

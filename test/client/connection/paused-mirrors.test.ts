@@ -1,0 +1,136 @@
+/** After a pause of its process, a mirror's age includes the pause until its node has answered. */
+
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { seededRng } from '../../../sim/seeded-rng.ts'
+import { type Client, connectOver } from '../../../src/client/client.ts'
+import { string } from '../../../src/client/codecs/codec.ts'
+import type { Mirror } from '../../../src/client/store/store.ts'
+import { HearsayError } from '../../../src/core/errors.ts'
+import { DeviceMirror } from '../../../src/offline/device-mirror.ts'
+import { YJS_PARTS, type YjsParts } from '../../../src/offline/yjs-parts.ts'
+import { A, virtual } from '../../support/virtual-client.ts'
+import { promisesRun } from '../../support/virtual-time.ts'
+
+const PAUSE_MS = 20_000
+
+function onDevice(kv: Client<string>): Mirror {
+  const openStorage = () => Promise.reject(new HearsayError('ERR_DISK_FAILED', 'this device works in memory'))
+  return new DeviceMirror(kv, { name: 'ada', prefix: 'flags/', onError() {} }, { openStorage })
+}
+
+const MIRRORS = {
+  'a mirror': (kv: Client<string>): Mirror => kv.mirror('flags/'),
+  'the mirror of a map': (kv: Client<string>): Mirror => kv.map('flags').mirror(),
+  'an offline mirror': onDevice,
+}
+
+/** A pause affects only the clock of the client. Its monotonic time stops while the machine sleeps. */
+async function inSync(open: (kv: Client<string>) => Mirror, kind: string) {
+  const { time, net, serve } = virtual()
+  const { ends } = serve(A)
+  let pausedMs = 0
+  const clock = {
+    wallMs: () => time.wallMs() + pausedMs,
+    monoMs: () => time.monoMs() + (kind === 'freeze' ? pausedMs : 0),
+  }
+  const kv = connectOver({ transport: net, timers: time, clock, rng: seededRng(1) })(A, { codec: string })
+  const mirror = open(kv)
+  onTestFinished(() => void mirror.close())
+  await time.advance(3_000)
+  expect(mirror.ageMs).toBe(0)
+  const pause = (ms = PAUSE_MS): void => {
+    pausedMs += ms
+  }
+  /** Lets the node answer the requests so far. The replies wait in the client's socket until the returned call. */
+  const holdReplies = async (): Promise<() => void> => {
+    const [end] = ends
+    if (end === undefined) throw new Error('the client is not connected')
+    end.stalled = true
+    await time.settle()
+    return () => {
+      end.resume()
+      for (const clientEnd of net.ends) clientEnd.stalled = true
+    }
+  }
+  return { time, net, kv, mirror, pause, holdReplies }
+}
+
+describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
+  describe.each(['freeze', 'sleep'])('after a %s', (kind) => {
+    it('includes the pause in its age, until the node has answered over the same connection', async () => {
+      const { time, net, mirror, pause } = await inSync(open, kind)
+      pause()
+      expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS)
+      await time.settle()
+      expect(mirror.ageMs).toBe(0)
+      expect(net.dialled).toEqual([A])
+    })
+
+    it('does not trust a frame that has waited in the socket, even after the connection has ended', async () => {
+      const { time, net, kv, mirror, pause, holdReplies } = await inSync(open, kind)
+      const read = kv.get('a')
+      const deliver = await holdReplies()
+      pause()
+      deliver()
+      await time.result(read)
+      expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS)
+      net.kill(A)
+      await time.advance(1_000)
+      expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS + 1_000)
+    })
+
+    it('counts only a second pause if the reply to its ping has waited through that', async () => {
+      const { time, mirror, pause, holdReplies } = await inSync(open, kind)
+      pause()
+      expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS)
+      const deliver = await holdReplies()
+      pause()
+      deliver()
+      await time.settle()
+      expect(mirror.ageMs).toBe(PAUSE_MS)
+    })
+
+    it('includes a pause during which it had no connection', async () => {
+      const { time, net, mirror, pause } = await inSync(open, kind)
+      net.kill(A)
+      await time.settle()
+      const { ageMs } = mirror
+      pause()
+      expect(mirror.ageMs).toBe(ageMs + PAUSE_MS)
+    })
+  })
+
+  it('measures its age from the last frame once it has noticed a silent connection', async () => {
+    const { time, net, mirror } = await inSync(open, 'freeze')
+    for (const end of net.ends) end.dead = true
+    net.deaf = true
+    await time.advance(12_000)
+    expect(mirror.ageMs).toBeGreaterThanOrEqual(12_000)
+  })
+
+  it('has no age on an idle connection', async () => {
+    const { time, mirror } = await inSync(open, 'freeze')
+    for (let second = 0; second < 20; second++) {
+      await time.advance(1_000)
+      expect(mirror.ageMs).toBe(0)
+    }
+  })
+})
+
+it('a busy program that reads the age keeps its connection, although its timers run before it reads the reply', async () => {
+  const { time, net, mirror } = await inSync(MIRRORS['a mirror'], 'freeze')
+  time.jump(7_000)
+  expect(mirror.ageMs).toBeGreaterThan(0)
+  for (const end of net.ends) end.stalled = true
+  time.jump(3_000)
+  while (time.turn()) await promisesRun()
+  for (const end of net.ends) end.resume()
+  await time.advance(5_000)
+  expect(net.dialled).toEqual([A])
+})
+
+it('a pause does not make a Yjs provider on a device lose its sync', async () => {
+  const { mirror, pause } = await inSync(onDevice, 'sleep')
+  pause()
+  expect((mirror as unknown as { readonly [YJS_PARTS]: YjsParts })[YJS_PARTS].isCurrent()).toBe(true)
+})
