@@ -6,8 +6,9 @@
 const TEXTS = {
   deleteOnLostDisks: 'a deleted value reappears, because every disk that stored the delete was lost',
   writeOfUnknownRun:
-    'a value survives a delete, because the node that collected the tombstone did not know the author of the value',
-  touchOfUnknownRun: 'a value expires despite a touch, because a node did not know the author of the touch',
+    'a value survives a delete, because its author was new to the node that collected the tombstone, or away for too long',
+  touchOfUnknownRun:
+    'a value expires despite a touch, because its author was new or away for too long, or a cut-off node could not spare the value',
   writeOfLaggingMember:
     'a value survives a delete, because a node above its backlog budget collected the tombstone before the value arrived',
   touchOfLaggingMember:

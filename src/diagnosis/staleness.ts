@@ -4,7 +4,7 @@ import type { StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import { isMissing } from './members.ts'
 import type { NodeInspection } from './node-inspection.ts'
-import { byNumber, duration, listWords, namesOrCount } from './words.ts'
+import { byNumber, duration, listWords, namesOrCount, size } from './words.ts'
 
 /** Members exchange heartbeats about once a second, so a healthy node is much less stale. */
 const STALE_MS = 10_000
@@ -28,16 +28,19 @@ export function stalenessAwaits({ stableTimeAwaits, stalenessFrom }: StatusRepor
 
 /** One finding for all nodes that miss the same members. */
 function minorityFindings(inspections: readonly NodeInspection[]): readonly Finding[] {
-  const nodesByMissed = new Map<string, string[]>()
-  for (const { name, missedMembers = [] } of inspections.map(({ status }) => status)) {
-    const missed = missedMembers.join(' ')
-    if (missed !== '') nodesByMissed.set(missed, [...(nodesByMissed.get(missed) ?? []), name])
+  const nodesByMissed = new Map<string, StatusReport[]>()
+  for (const { status } of inspections) {
+    const missed = status.missedMembers?.join(' ') ?? ''
+    if (missed !== '') nodesByMissed.set(missed, [...(nodesByMissed.get(missed) ?? []), status])
   }
-  return Array.from(nodesByMissed, ([missed, nodes]) => {
+  return Array.from(nodesByMissed, ([missed, statuses]) => {
     const names = missed.split(' ')
-    const what = `${namesOrCount(nodes)} may be cut off from the cluster: ${namesOrCount(names)} ${byNumber(names, 'was', 'were')} forgotten without a majority, so the staleness of their writes is unknown`
+    const nodes = statuses.map(({ name }) => name)
+    const keptBytes = Math.max(...statuses.map(({ memory }) => memory?.backlogBytes ?? 0))
+    const keeps = `; ${byNumber(nodes, 'it keeps', 'each keeps up to')} ${size(keptBytes)} of expired and deleted entries, because the other side may have renewed them`
+    const what = `${namesOrCount(nodes)} may be cut off from the cluster: ${namesOrCount(names)} ${byNumber(names, 'was', 'were')} forgotten without a majority, so the staleness of their writes is unknown${keptBytes > 0 ? keeps : ''}`
     const gone = byNumber(names, 'it is', 'they are')
-    const advice = `repair the network, and check that a seed leads to the other side; if ${gone} permanently gone, run: hearsay forget ${missed}`
+    const advice = `repair the network, and check that a seed leads to the other side; if ${gone} permanently gone${keptBytes > 0 ? ', and to release that memory' : ''}, run: hearsay forget ${missed}`
     return found('fail', what, advice)
   })
 }

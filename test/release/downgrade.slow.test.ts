@@ -69,6 +69,25 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     await expectRestores(a, a.records)
   })
 
+  // Earlier versions cannot read the record of missed members.
+  const knowsMinorities = release.features.includes('missed members')
+
+  it.runIf(knowsMinorities)(
+    'reads the log and the checkpoint of a node that spares keys for missed members',
+    async () => {
+      const [a, b, c] = absentMember({ forgetAfterMs: 12_000 }, [put('kept'), put('spared', 1, 8_000)])
+      runAlone(16, c)
+      c.write('brief', 'v', 100)
+      runAlone(4, c)
+      runHeartbeats(20, a, b)
+      bringBack(c, a, b)
+      deliverAll(a, b, c)
+      const kinds = c.records.map((record) => (record.kind === 'memberNotes' ? record.topic : record.kind))
+      expect(kinds).toEqual(expect.arrayContaining(['missedCuts', 'sparingFloor']))
+      for (const log of [c.records, checkpointOf(c)]) await expectRestores(c, log)
+    },
+  )
+
   it('reads a checkpoint that records since when keys are held', async () => {
     const { a, checkpoint } = story()
     const entries = checkpoint.flatMap((record) => (record.kind === 'held' ? record.entries : []))

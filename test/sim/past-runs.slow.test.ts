@@ -120,10 +120,12 @@ const RUNS: Readonly<Record<string, PastRun>> = {
     lengthMs: 23_000,
     forgetAfterMs: 10_500,
     steps: [
+      { kind: 'move', atMs: 1500, client: 'c4', node: 'n4' },
+      { kind: 'move', atMs: 1500, client: 'c5', node: 'n1' },
       { kind: 'put', atMs: 2000, client: 'c4', key: 'k7', value: 'v41' },
-      { kind: 'partition', atMs: 2001, forMs: 20_000, parts: [['n1'], ['n3'], ['n4'], ['n2']] },
-      { kind: 'batch', atMs: 2002, client: 'c5', changes: [{ key: 'k7', ttlMs: 15_653 }] },
-      { kind: 'batch', atMs: 22_002, client: 'c4', changes: [{ key: 'k7', ttlMs: 19_720 }] },
+      { kind: 'partition', atMs: 2100, forMs: 19_900, parts: [['n1', 'n2', 'n3'], ['n4']] },
+      { kind: 'batch', atMs: 2200, client: 'c5', changes: [{ key: 'k7', ttlMs: 12_000 }] },
+      { kind: 'batch', atMs: 20_000, client: 'c4', changes: [{ key: 'k7', ttlMs: 19_720 }] },
     ],
   },
   'I12: the stable time waits for the writes of a node with a lost disk and a slow clock': {

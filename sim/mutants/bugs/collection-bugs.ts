@@ -49,7 +49,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     scenario: AWAY,
     file: 'src/core/state/tombstone-collector.ts',
     find: "this.#effects.append({ kind: 'floor', floor });",
-    replace: '',
+    replace: ';',
   },
   {
     id: 'collected-without-members',

@@ -22,6 +22,7 @@ import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { READINESS_BUGS } from './readiness-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { RELAY_BUGS } from './relay-bugs.ts'
+import { RETURN_BUGS } from './return-bugs.ts'
 import { REVERT_BUGS } from './revert-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
@@ -48,6 +49,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   'log and encodings': DISK_BUGS,
   serving: SERVING_BUGS,
   absences: AWAY_BUGS,
+  returns: RETURN_BUGS,
   readiness: READINESS_BUGS,
   membership: PRESENCE_BUGS,
   staleness: STALENESS_BUGS,

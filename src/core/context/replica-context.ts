@@ -81,7 +81,7 @@ export class ReplicaContext {
   }
 
   protected updateStaleness(now: Now): void {
-    this.staleness.update(this.effects.heartbeat, this.#knowsMembers, now)
+    this.staleness.update(this.effects.heartbeat, this.#knowsMembers, this.membership.forgetting, now)
   }
 
   /** The current runs of all members, this node included. */

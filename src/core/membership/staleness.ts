@@ -12,7 +12,7 @@ import type { Heartbeat, MemberBound } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Coverage } from '../state/coverage.ts'
 import { isPresent, type Member, type MemberTable } from './member-table.ts'
-import { RecentViews } from './recent-views.ts'
+import { type Disputes, RecentViews } from './recent-views.ts'
 
 const UNKNOWN = Number.POSITIVE_INFINITY
 /** Beyond this many former members, their bounds are combined into one. */
@@ -93,9 +93,9 @@ export class Staleness {
    * Called on each tick. Keeps the bounds that can be measured now, for the time in which they cannot. `own` is this
    * node's heartbeat, and `knowsMembers` says whether its list of members is that of the cluster.
    */
-  update(own: Heartbeat, knowsMembers: boolean, now: Now): void {
+  update(own: Heartbeat, knowsMembers: boolean, disputes: Disputes, now: Now): void {
     this.followMembers()
-    this.#views.record(own)
+    this.#views.record(own, disputes)
     let sharedByAllVersion = Number.POSITIVE_INFINITY
     for (const [name, bound] of this.#bounds) {
       const member = this.#members.get(name)

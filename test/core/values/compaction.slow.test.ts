@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, set } from '../../../src/core/values/operations.ts'
 import { compact } from '../../../src/core/values/upkeep/compaction.ts'
@@ -113,7 +114,13 @@ it('every node computes the correct total after every step', () => {
                   : node.write(
                       compact,
                       '',
-                      { stable, isHeld: false, early: undefined, hasEnded: ({ run }) => hasEnded(run) },
+                      {
+                        stable,
+                        isHeld: false,
+                        early: undefined,
+                        missed: collectionUpTo(0),
+                        hasEnded: ({ run }) => hasEnded(run),
+                      },
                       0,
                     )
           // The shards of a reset tell its node what the former ones had seen.
@@ -146,7 +153,7 @@ it('a count stays reset when a later compaction loses to a concurrent reset that
   const compacted = first.write(
     compact,
     '',
-    { stable, isHeld: false, early: undefined, hasEnded: ({ run }) => run === 'r0' },
+    { stable, isHeld: false, early: undefined, missed: collectionUpTo(0), hasEnded: ({ run }) => run === 'r0' },
     0,
   )
   expect(compacted).toHaveLength(1)

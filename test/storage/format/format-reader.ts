@@ -300,6 +300,8 @@ function notes(vector: Vector, letters: string): [string, number][] {
 function memberNotes(vector: Vector): object | undefined {
   const [silences, limits] = [notes(vector, 'silence000'), notes(vector, 'memorymax0')]
   if (silences.length > 0) return { kind: 'memberNotes', topic: 'silenceMs', notes: silences }
+  const missed = notes(vector, 'missedcuts')
+  if (missed.length > 0) return { kind: 'memberNotes', topic: 'missedCuts', notes: missed }
   const raised = notes(vector, 'raisedmax0')
   if (raised.length > 0) return { kind: 'memberNotes', topic: 'raisedLimitBytes', notes: raised }
   return limits.length > 0 ? { kind: 'memberNotes', topic: 'memoryBytesMax', notes: limits } : undefined
@@ -308,7 +310,8 @@ function memberNotes(vector: Vector): object | undefined {
 function earlyFloor(vector: Vector, floor: number): object | undefined {
   const [slack] = notes(vector, 'slack00000')
   const cuts = notes(vector, 'cut0000000').map(([, cut]) => cut)
-  return slack && { kind: 'earlyFloor', floor, cuts, slack: slack[1] }
+  const kind = notes(vector, 'stable0000').length > 0 ? 'sparingFloor' : 'earlyFloor'
+  return slack && { kind, floor, cuts, slack: slack[1] }
 }
 
 /** A vector whose times are all 0 names founders. */
