@@ -8,14 +8,16 @@ import { atEnd } from '../support/cleanup.ts'
 
 beforeEach(() => {
   vi.stubGlobal('EdgeRuntime', 'edge-runtime')
-  for (const name of ['emitWarning', 'getBuiltinModule'] as const)
-    vi.spyOn(process, name).mockImplementation(() => expect.unreachable(`${name} is not supported`))
+  for (const name of ['emitWarning', 'getBuiltinModule'] as const) {
+    const refusing = vi.spyOn(process, name).mockImplementation(() => expect.unreachable(`${name} is not supported`))
+    atEnd(() => refusing.mockRestore())
+  }
   atEnd(() => vi.unstubAllGlobals())
-  atEnd(() => vi.restoreAllMocks())
 })
 
 it('warns on the console', () => {
   const printed = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  atEnd(() => printed.mockRestore())
   warn('a slip')
   expect(printed.mock.calls).toEqual([['hearsay: a slip']])
 })

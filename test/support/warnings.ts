@@ -1,6 +1,6 @@
 /** Collects the process warnings of a call, including those that an earlier test has already caused. */
 
-import { vi } from 'vitest'
+import { beforeEach, vi } from 'vitest'
 import { forgetWarnings } from '../../src/client/calls/warnings.ts'
 
 export async function warningsOf(call: () => unknown): Promise<string[]> {
@@ -12,4 +12,12 @@ export async function warningsOf(call: () => unknown): Promise<string[]> {
   } finally {
     emit.mockRestore()
   }
+}
+
+/** For a file whose tests cause warnings on purpose, without checking them. */
+export function hideWarnings(): void {
+  beforeEach(() => {
+    const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    return () => emit.mockRestore()
+  })
 }

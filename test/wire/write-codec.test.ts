@@ -12,6 +12,8 @@ it.each([
   [['k', null, null, []], { kind: 'delete', ifVersion: null }],
   [['k', null, 5, null], { kind: 'touch', ttlMs: 5 }],
   [['k', null, 0, null], { kind: 'touch', ttlMs: undefined }],
+  [['k', value, 5, null, false], { kind: 'put', value, ttlMs: 5, sparesCollection: true }],
+  [['k', null, null, null, true], { kind: 'delete', isRevert: true }],
   [['k', null, 5, null, '', 0], { kind: 'add', element: '', by: 0, ttlMs: 5 }],
   [['k', value, null, null, 'fa', null], { kind: 'putElement', element: 'fa', value }],
   [['k', null, null, null, 'fa', null], { kind: 'removeElement', element: 'fa' }],

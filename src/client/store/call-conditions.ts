@@ -3,7 +3,7 @@
  * all the same. Such a call succeeds while the condition holds, and otherwise fails with `ERR_VERSION_CHANGED`.
  */
 
-import { HearsayError, invalidArgument } from '../../core/errors.ts'
+import { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { type Change, meetsCondition } from '../../core/model/write-request.ts'
 import { GET_MANY_MAX } from '../../wire/encoding/limits.ts'
@@ -11,7 +11,7 @@ import type { CallOptions } from '../calls/call-options.ts'
 import { warnOnce } from '../calls/warnings.ts'
 import type { ByteStore } from './byte-store.ts'
 import { toCondition } from './consistency-options.ts'
-import { changesOf, type PlannedChanges } from './ordered-writes.ts'
+import type { PlannedChanges } from './ordered-writes.ts'
 import type { DeleteOptions } from './store.ts'
 
 type Changes = readonly Change[]
@@ -38,24 +38,6 @@ export function withCondition(changes: Changes, options: DeleteOptions | undefin
   warnOnce('ifVersion of a batch guards only the key with that version: give each operation its own')
   return () =>
     keyWithVersion(keys, ifVersion, bytes, { signal, timeout }).then((found) => guard(({ key }) => key === found))
-}
-
-/**
- * Refuses a batch that names a field or member, but would change the whole collection. For a plain value, such a property
- * may belong to the program's own record.
- */
-export function unlessWidened(
-  planned: PlannedChanges,
-  keys: readonly string[],
-  bytes: ByteStore,
-  { signal, timeout }: CallOptions = {},
-): PlannedChanges {
-  if (keys.length === 0) return planned
-  const check = async (key: string): Promise<void> => {
-    const { type } = await bytes.parts(key, { limit: 0 }, { signal, timeout })
-    if (type !== 'plain') throw invalidArgument(`a batch would change all of the ${type} ${key}: use ${type}(key)`)
-  }
-  return () => Promise.all(keys.map(check)).then(() => changesOf(planned))
 }
 
 /** A version belongs to one key. The node checks that key again with the write. */

@@ -53,6 +53,6 @@ export class OrderedWrites {
   }
 }
 
-export async function changesOf(planned: PlannedChanges): Promise<readonly Change[]> {
+async function changesOf(planned: PlannedChanges): Promise<readonly Change[]> {
   return typeof planned === 'function' ? planned() : planned
 }

@@ -69,6 +69,7 @@ const TABLE = {
   changesOnly: { to: 'clients', since: '0.7.0' },
   counterRevert: { to: 'clients', since: '0.7.0' },
   batchAdd: { to: 'clients', since: '0.7.0' },
+  spare: { to: 'clients', since: '0.8.0' },
 } as const
 
 export type FeatureWord = keyof typeof TABLE

@@ -6,13 +6,20 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
-import { invalidArgument } from '../errors.ts'
+import { invalidArgument, type Refusal } from '../errors.ts'
 import { type Version, valueVersionOf } from '../model/entry.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
-import { type Change, type ChangeResult, isCounterRevert, type PlainChange } from '../model/write-request.ts'
+import {
+  type Change,
+  type ChangeResult,
+  isCounterRevert,
+  type PlainChange,
+  sparesCollection,
+  widenedWords,
+} from '../model/write-request.ts'
 import type { Feature } from '../protocol/features.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
@@ -92,6 +99,18 @@ export class MergedValues {
     const baseTime = base === undefined ? 0 : valueVersionOf(base).time
     const resetTime = readCounter(this.at(key).element('')).latest?.shard.context?.time ?? 0
     return coverage.versionVector.covers(version) && Math.max(baseTime, resetTime) <= version.time
+  }
+
+  /** Why the write must be refused, if a change with `sparesCollection` meets one. */
+  refusalOfWidening(changes: readonly Change[], now: Now): Refusal | undefined {
+    for (const change of changes) {
+      if (!sparesCollection(change) || !this.families.has(change.key)) continue
+      // The value may have expired since the latest clock reading.
+      this.#state.clock.now(now.wallMs)
+      const { type = 'plain' } = this.at(change.key)
+      if (type !== 'plain') return { code: 'ERR_INVALID_ARGUMENT', reason: widenedWords(change.key, type) }
+    }
+    return undefined
   }
 
   /** Whether no change belongs to a merged value. A plain change at the key of one applies to the whole value. */

@@ -2,7 +2,14 @@
 
 import type { Version } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
-import { type Ack, type Change, isCounterRevert, isRevert, newValueOf } from '../../core/model/write-request.ts'
+import {
+  type Ack,
+  type Change,
+  isCounterRevert,
+  isRevert,
+  newValueOf,
+  sparesCollection,
+} from '../../core/model/write-request.ts'
 import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { FrameWriter, Packable } from '../encoding/frame-writer.ts'
@@ -41,11 +48,11 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
   }
 }
 
-/** A change has four fields, or six if it affects a merged value. A revert has one more. */
+/** A change has four fields, or six if it affects a merged value. A revert has one more, as does one that spares a collection. */
 function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   writer.array(changes.length)
   for (const change of changes) {
-    writer.array(('element' in change ? 6 : 4) + Number(isRevert(change)))
+    writer.array(('element' in change ? 6 : 4) + Number(isRevert(change) || sparesCollection(change)))
     writer.write(change.key)
     writer.write(newValueOf(change))
     writer.write(packTtl(change))
@@ -55,6 +62,7 @@ function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
       writer.write(change.kind === 'add' ? change.by : undefined)
     }
     if (isRevert(change)) writer.write(isCounterRevert(change) ? packCondition(change.reverts) : true)
+    else if (sparesCollection(change)) writer.write(false)
   }
 }
 
@@ -90,7 +98,7 @@ function readChanges(reader: FrameReader): readonly Change[] {
   for (let i = 0; i < length; i++) {
     const fields = reader.arrayLength(7, 'change')
     if (fields < 4) reader.fail('4 to 7 fields: change')
-    if (fields === 5) changes[i] = readRevert(reader)
+    if (fields === 5) changes[i] = readMarkedChange(reader)
     else if (fields === 7) changes[i] = readCounterRevert(reader)
     else changes[i] = readChange(reader, fields === 6)
   }
@@ -120,10 +128,11 @@ function readChange(reader: FrameReader, hasElement: boolean): Change {
   return { kind, key, value, ttlMs, ifVersion, element, by } as Change
 }
 
-function readRevert(reader: FrameReader): Change {
+/** The fifth field is true for a revert, and false for a change that spares a collection. */
+function readMarkedChange(reader: FrameReader): Change {
   const change = readChange(reader, false)
+  if (!reader.boolean('mark')) return { ...change, sparesCollection: true }
   if (change.kind !== 'put' && change.kind !== 'delete') reader.fail('a put or a delete: revert')
-  if (!reader.boolean('revert')) reader.fail('true: revert')
   return { ...change, isRevert: true }
 }
 
