@@ -36,7 +36,7 @@ export const universalRng: Rng = () => {
 /** Reads the runtime's own generator, which stubs of the globals do not affect. */
 function readRuntimeRandom(): unknown {
   // An import would keep the client out of bundles for browsers.
-  const builtin = usableProcess()?.getBuiltinModule?.('node:crypto')
+  const builtin = usableProcess()?.getBuiltinModule?.('crypto')
   if (builtin !== undefined) return builtin.randomFillSync(new Uint32Array(2))
   // A browser draws a random boundary for each form, and shows it in this header.
   return new Response(new FormData()).headers.get('content-type')

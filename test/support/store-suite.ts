@@ -492,7 +492,7 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     expect(await kv.get('a')).toBeUndefined()
   })
 
-  it('aborts a pending write, and reports that it may have been applied', async () => {
+  it('aborts a pending write, and reports whether it may have been applied', async () => {
     await using kv = await open(string)
     await kv.get('a')
     const controller = new AbortController()
@@ -500,7 +500,9 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     await Promise.resolve()
     await Promise.resolve()
     controller.abort('no more')
-    await expect(writing).rejects.toEqual(failsWith('ERR_ABORTED', true))
+    await writing.catch(() => {})
+    // An embedded node has the write by now, while a client may still be able to leave it out of its frame.
+    await expect(writing).rejects.toEqual(failsWith('ERR_ABORTED', await kv.has('a')))
   })
 
   it('accepts a signal and a timeout that never fire', async () => {
