@@ -27,8 +27,9 @@ function tokenFor(claims: Partial<Token>, { all: [secret] }: Secrets = SECRETS):
 /** A node with secrets that tests can change. */
 function aNode(secrets: Secrets = SECRETS) {
   const listeners = new Set<() => void>()
+  const state = { secrets }
   const access: Access = {
-    secrets: (): Secrets => node.secrets,
+    secrets: (): Secrets => state.secrets,
     subscribe: (changed) => {
       listeners.add(changed)
       return () => void listeners.delete(changed)
@@ -39,7 +40,7 @@ function aNode(secrets: Secrets = SECRETS) {
     for (const changed of [...listeners]) changed()
     await node.time.settle()
   }
-  const node = { ...aPlainNode(access), secrets, listeners, replace }
+  const node = Object.assign(state, aPlainNode(access), { listeners, replace })
   return node
 }
 

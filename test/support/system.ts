@@ -25,6 +25,7 @@ export type NeedName =
   | 'promptDeletion'
   | 'symlinks'
   | 'terminal'
+  | 'faketime'
 
 const NEEDS: Readonly<Record<NeedName, Need>> = {
   linux: { reason: 'needs Linux', isMet: () => process.platform === 'linux' },
@@ -38,6 +39,7 @@ const NEEDS: Readonly<Record<NeedName, Need>> = {
   promptDeletion: { reason: 'this file system postpones the deletion of an open file', isMet: deletesOpenFiles },
   symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },
   terminal: { reason: 'needs `script` of util-linux for a pseudo-terminal', isMet: hasLinuxScript },
+  faketime: { reason: 'needs the program faketime', isMet: () => spawnSync('faketime').error === undefined },
 }
 
 /** Like `it`, for a test that cannot run on every system. */

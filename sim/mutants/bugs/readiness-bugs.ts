@@ -66,6 +66,15 @@ export const READINESS_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'correct-node-halts',
+    rule: 'halt',
+    checker: 'I19',
+    text: 'A node whose secret is unchanged serves nothing after a restart, because its only seed has a wrong one.',
+    file: 'src/core/lifecycle/startup.ts',
+    find: 'this.ownSecret.isNew && seeds.countRefusing',
+    replace: 'seeds.countRefusing',
+  },
+  {
     id: 'member-counts-as-foreign',
     rule: 'established',
     checker: 'I33',

@@ -7,6 +7,7 @@ import type { Voting } from '../agreement/voting.ts'
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
+import { isDialOnly } from '../membership/member-table.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { type OriginId, parseOrigin } from '../model/origin.ts'
@@ -19,6 +20,7 @@ import { Establishment } from './establishment.ts'
 import type { Identity } from './identity.ts'
 import { InheritedBounds } from './inherited-bounds.ts'
 import { Join } from './join.ts'
+import { OwnSecret } from './own-secret.ts'
 import { Phases, type Transitions } from './phases.ts'
 import { MEET_MS, Readiness } from './readiness.ts'
 import type { SalvageRecovery } from './salvage-recovery.ts'
@@ -30,7 +32,7 @@ type Phase =
   /** The node has seeds and an empty disk, and copies the entries of one member. */
   | { readonly kind: 'joining'; readonly join: Join }
   /** Its values may have been deleted during its absence, so it looks for a member with which to compare them. */
-  | { readonly kind: 'returning'; readonly sinceMs: number }
+  | { readonly kind: 'returning'; sinceMs: number }
   /** It has the data of one member, or is alone. Clients wait briefly for the other members. */
   | { readonly kind: 'catchingUp' }
   /** It admits clients, but must not replace another node yet. */
@@ -47,6 +49,11 @@ const TRANSITIONS: Transitions<Phase> = {
   ready: [],
 }
 
+/** One seed may have the wrong clock itself. */
+const CLOCK_WITNESSES_MIN = 2
+const SECRET_IS_LOST =
+  'This node has used its data folder with a secret, and now has none. Unless a seed refuses it, it serves its data to everybody. Set the secret again, or HEARSAY_SECRET=none if this is intended'
+
 interface Parts {
   readonly antiEntropy: AntiEntropy
   readonly revocationExchange: RevocationExchange
@@ -59,6 +66,7 @@ interface Parts {
 export class Startup {
   readonly clusterIdentity: ClusterIdentity
   readonly establishment: Establishment
+  readonly ownSecret: OwnSecret
   readonly readiness: Readiness
   readonly inheritedBounds: InheritedBounds
   readonly #tokenGate: TokenGate
@@ -81,6 +89,7 @@ export class Startup {
     this.#parts = parts
     this.clusterIdentity = new ClusterIdentity(context.effects)
     this.establishment = new Establishment(context)
+    this.ownSecret = new OwnSecret(context)
     this.readiness = new Readiness(context, parts.antiEntropy, parts.memory)
     this.inheritedBounds = new InheritedBounds(context, parts.antiEntropy)
     this.#tokenGate = new TokenGate(context, parts.revocationExchange)
@@ -102,6 +111,16 @@ export class Startup {
   /** Why a seed refuses this node, while that keeps it from serving or from being ready. */
   get refusal(): string | undefined {
     return !this.isServing || this.#isRefused ? this.#context.seeds.refusal : undefined
+  }
+
+  /**
+   * The rule `halt`: whether this node is open, and may be the only one. Over `wss://`, members with a secret trust its
+   * certificate and dial it, and their link would end its wait.
+   */
+  get mayLackSecret(): boolean {
+    if (this.isServing || !this.ownSecret.isOpen) return false
+    const { seeds } = this.#context
+    return seeds.hasUnanswered || seeds.countRefusing('lacksSecret') > 0
   }
 
   /** Whether this node has reached a member, and does not have its revocations yet. */
@@ -130,6 +149,7 @@ export class Startup {
     if (record.kind === 'origin') this.#context.run.origin = record.origin
     this.clusterIdentity.recover(record)
     this.establishment.recover(record)
+    this.ownSecret.recover(record)
   }
 
   salvage(record: LogRecord, now: Now): void {
@@ -158,6 +178,7 @@ export class Startup {
     const forgotten = parseOrigin(membership.forgottenRuns.of(options.name) ?? '')
     identity.startRun(Math.max(former?.run ?? 0, forgotten?.run ?? 0) + 1, now)
     for (const fact of salvagedEntries.memberRecords.splice(0)) effects.append(fact)
+    if (this.ownSecret.isLost) effects.log('error', {}, SECRET_IS_LOST)
     this.ensureFounders()
     voting.election.start(now)
   }
@@ -215,7 +236,10 @@ export class Startup {
     if (!this.isReady) this.#settleUnready(isTick, now)
     this.#tokenGate.settle(this, now.monoMs)
     memory.settleStart(wasServing, this.isReady)
-    if (wasServing || !this.isServing) return
+    const hasBegunServing = this.isServing && !wasServing
+    // The file with the secret may change at any time.
+    if (hasBegunServing || (this.isServing && isTick)) this.ownSecret.note()
+    if (!hasBegunServing) return
     this.#context.effects.add({ kind: 'ready' })
     this.#hasJustAdmittedClients = true
     voting.agreement.firstVoters.followOption(now)
@@ -275,6 +299,9 @@ export class Startup {
       this.#comparedMs ??= now.monoMs
       if (this.#phases.is('returning')) this.#enter({ kind: 'catchingUp' })
     }
+    const phase = this.#phases.current
+    // The search begins again when the halt ends, so that the node compares its data before it serves.
+    if (phase.kind === 'returning' && this.#mustHalt) phase.sinceMs = now.monoMs
     const mightMissCluster = this.#mayMissCluster(now.monoMs)
     this.#judgeSeeds(now.monoMs)
     const hasNews = compared.size !== this.#comparedCount || mightMissCluster !== this.#mayMissCluster(now.monoMs)
@@ -292,6 +319,17 @@ export class Startup {
     // The rule `refused`. A node that is not established awaits a member instead.
     const hasReturnedAlone = run.isEstablished && this.#comparedMs === undefined
     this.#isRefused = hasReturnedAlone && seeds.isStillRefused(nowMs) && nowMs < createdMs + options.readyAloneAfterMs
+  }
+
+  /** The rule `halt`: whether the refusals of the seeds show that this node is wrong, rather than they or the line. */
+  get #mustHalt(): boolean {
+    const { seeds, options } = this.#context
+    const lacksSecret = this.ownSecret.isOpen && seeds.countRefusing('lacksSecret') > 0
+    // A shop must sell even if it has missed a rotation. Without any setting, it may be open by mistake.
+    if (isDialOnly(options)) return lacksSecret && this.ownSecret.isUnset
+    const hasWrongSecret = this.ownSecret.isNew && seeds.countRefusing('otherSecret') > 0
+    const isClockAhead = seeds.countRefusing('clockAhead') >= CLOCK_WITNESSES_MIN
+    return lacksSecret || hasWrongSecret || isClockAhead
   }
 
   #mayMissCluster(nowMs: number): boolean {
@@ -334,6 +372,8 @@ export class Startup {
     const isNew = membership.isAlone && state.store.heldCount === 0
     if (seeds.isRefused && isNew) return Number.POSITIVE_INFINITY
     const mayReachMember = linked.size > 0 || seeds.isRefused
-    return mayReachMember ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
+    // The rule `halt` needs the refusal before the node serves, even over a slow line.
+    const mayBeRefused = this.ownSecret.isLost || (this.ownSecret.isNew && seeds.hasUnanswered)
+    return mayReachMember || mayBeRefused ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
   }
 }

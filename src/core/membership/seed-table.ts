@@ -5,7 +5,7 @@
 
 import { invariant } from '../errors.ts'
 import { withoutUser } from '../model/address.ts'
-import { REFUSED } from '../ports.ts'
+import { REFUSED, type RefusalCause } from '../ports.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
@@ -33,6 +33,8 @@ class Seed {
   rejection: { readonly reason: string; readonly untilMs: number } | undefined
   /** Until when a rejection counts that has probably come from a node. Never after `rejection.untilMs`. */
   foreignUntilMs = Number.NEGATIVE_INFINITY
+  /** Why a node has last refused this one there; `undefined` once any link opens. It does not expire. */
+  refusalCause: RefusalCause | undefined
 
   constructor(address: string) {
     this.address = address
@@ -77,6 +79,7 @@ export class SeedTable {
   linked(): void {
     this.refusal = undefined
     this.#refusedByNodeMs = undefined
+    for (const seed of this.#seeds) seed.refusalCause = undefined
   }
 
   failureAt(address: string): DialFailure | undefined {
@@ -96,6 +99,19 @@ export class SeedTable {
   /** Like `isStillRefused`, but without the answers that may come from a captive portal. */
   isRefusedByNode(nowMs: number): boolean {
     return this.#refusedByNodeMs !== undefined && nowMs < this.#refusedByNodeMs + REJECTION_MS
+  }
+
+  /** The number of seeds whose latest refusal since this node had a link has this cause. */
+  countRefusing(cause: RefusalCause): number {
+    return this.#seeds.filter(({ refusalCause }) => refusalCause === cause).length
+  }
+
+  /** Whether the first dial of another node's seed address is still under way. */
+  get hasUnanswered(): boolean {
+    return this.#seeds.some((seed) => {
+      const isOwn = seed.hasLedToSelf || seed.address === this.#parts.options.address
+      return !isOwn && seed.name === undefined && seed.failure === undefined
+    })
   }
 
   get hasUnexplored(): boolean {
@@ -170,8 +186,10 @@ export class SeedTable {
     if (kind !== 'mismatch' || leadsToNodes) seed.foreignUntilMs = untilMs
     if (kind !== 'refused' || linked.size > 0) return
     this.#refusedMs = nowMs
-    if (failure.refusal !== 'noKeyedNode') this.#refusedByNodeMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
+    if (failure.refusal === 'noKeyedNode') return
+    this.#refusedByNodeMs = nowMs
+    seed.refusalCause = failure.refusal
   }
 
   #at(address: string): Seed {

@@ -3,6 +3,12 @@
 import type { Rng } from '../model/rng.ts'
 import type { AllocateChunk } from '../ports.ts'
 
+interface SecretIds {
+  /** The first one is in use. */
+  readonly all: readonly { readonly id: string }[]
+  readonly acceptsNone: boolean
+}
+
 export interface ReplicaOptions {
   readonly name: string
   /** Seeds the hash of keys, so only nodes of one cluster can compare sketches. */
@@ -19,6 +25,8 @@ export interface ReplicaOptions {
    * its own state.
    */
   readonly hasSeeds: boolean
+  /** The secrets that the node has now. `undefined` if it has no such setting, not even the word `none`. */
+  readonly secrets?: () => SecretIds | undefined
   /** The seed addresses that the host dials. They may include this node's own, which `hasSeeds` does not count. */
   readonly seeds?: readonly string[]
   /** Whether no earlier process had this address, as with a random port, so that no previous peer will dial it. */

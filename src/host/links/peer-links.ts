@@ -187,6 +187,8 @@ interface PeerLinksOptions extends OwnNode {
   evicts?(): boolean
   knowsVoters?(): boolean
   isEstablished(): boolean
+  /** If so, this node checks the proof that a peer offers, although it demands none. */
+  mayLackSecret?(): boolean
 }
 
 export class PeerLinks {
@@ -527,7 +529,7 @@ export class PeerLinks {
     if ('refused' in proof) this.#closeRefused(connection, peer, refusalOfProof(proof.refused, connection.link))
     else {
       connection.secretId = proof.secretId
-      this.#opened(connection)
+      if (connection.sentFounders === null) this.#opened(connection)
     }
   }
 
@@ -537,8 +539,9 @@ export class PeerLinks {
     if (connection.isClosing) return
     const token = parseProof(hello.features)
     if (token !== '') {
+      const needsCheck = !hasProof(connection, this.#options.access) || this.#options.mayLackSecret?.() === true
       // The usual hello follows.
-      if (!hasProof(connection, this.#options.access)) this.#checkProof(connection, name, token)
+      if (needsCheck) this.#checkProof(connection, name, token)
       return
     }
     const { founders = [], announced } = parsePeerWords(hello.features)

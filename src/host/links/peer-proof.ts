@@ -57,11 +57,14 @@ export class PeerProof {
     return signToken({ name, ...RIGHTS, ...times }, cluster, secret)
   }
 
-  /** Corrects a failed dial if an earlier version has mistaken a refused token for a missing one. */
+  /** Corrects the cause of a dial that has sent a token, so that it means the same as over `ws://`. */
   explain(address: string, failure: DialFailure): DialFailure {
     if (failure.kind !== 'refused' || this.#secretFor(address) === undefined) return failure
-    if (failure.refusal !== 'lacksSecret') return failure
-    return { kind: 'refused', refusal: 'other', reason: REFUSED + UNEXPLAINED_PROOF }
+    // An earlier version mistakes a refused token for a missing one.
+    if (failure.refusal === 'lacksSecret') return { ...failure, refusal: 'other', reason: REFUSED + UNEXPLAINED_PROOF }
+    // Over `ws://`, this node would have tried again without a secret.
+    const isOpen = this.#options.access.secrets().acceptsNone
+    return failure.refusal === 'otherSecret' && isOpen ? { ...failure, refusal: 'lacksSecret' } : failure
   }
 
   #secretFor(address: string): Secret | undefined {

@@ -1,9 +1,8 @@
 /** The machines of an application, each with a node, a Redis port and a clock that can be set. The last has no disk. */
 
-import { execFileSync } from 'node:child_process'
-import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { faketimeVariables, writeClockOffset } from '../../../support/faketime.ts'
 import { freePorts } from '../../../support/free-ports.ts'
 import { messageOf } from '../../../support/part.ts'
 import type { Scope } from '../../../support/scope.ts'
@@ -89,20 +88,4 @@ export class Site {
       },
     )
   }
-}
-
-/** libfaketime shifts the time of day of one process, as NTP would shift that of its machine. */
-function faketimeVariables(): Record<string, string> {
-  try {
-    const library = execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], { encoding: 'utf8' })
-    return { LD_PRELOAD: library.trim(), FAKETIME_DONT_FAKE_MONOTONIC: '1', FAKETIME_CACHE_DURATION: '1' }
-  } catch (error) {
-    throw new Error(`this proof needs the program faketime: ${messageOf(error)}`, { cause: error })
-  }
-}
-
-/** Replaces the file in one step, since a node may read it at any moment. */
-function writeClockOffset(file: string, seconds: number): void {
-  writeFileSync(`${file}.next`, `${seconds < 0 ? '' : '+'}${seconds}\n`)
-  renameSync(`${file}.next`, file)
 }
