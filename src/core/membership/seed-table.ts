@@ -177,7 +177,7 @@ export class SeedTable {
     const { options, linked } = this.#parts
     const { kind } = failure
     seed.failure = failure
-    if (kind === 'unreachable' || kind === 'notListening') return
+    if (isSilence(failure)) return
     const reason = withoutCode(failure)
     const untilMs = nowMs + REJECTION_MS
     seed.rejection = { reason, untilMs }
@@ -212,6 +212,11 @@ export class SeedTable {
     const { linked, members } = this.#parts
     return [...linked].some((peer) => members.get(peer)?.heartbeat.address === address)
   }
+}
+
+/** Whether nothing suggests that a node is running at the address. */
+export function isSilence({ kind }: DialOutcome): boolean {
+  return kind === 'unreachable' || kind === 'notListening'
 }
 
 function withoutCode({ reason }: DialFailure): string {
