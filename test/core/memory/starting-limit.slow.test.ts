@@ -163,6 +163,17 @@ describe('a default limit below the data', () => {
     }
   })
 
+  it('stays in the log while memory pressure lowers it', () => {
+    const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)
+    runHeartbeats(3, upgraded)
+    for (const bytes of [50_000, 40_000]) {
+      upgraded.step({ kind: 'setMemoryLimit', bytes, isTemporary: true })
+      runHeartbeats(3, upgraded)
+    }
+    const notes = checkpointOf(upgraded).flatMap((record) => (record.kind === 'memberNotes' ? record.notes : []))
+    expect(notes).toContainEqual([upgraded.name, 60_000])
+  })
+
   it('is raised again after memory pressure has lowered it', () => {
     const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)
     runHeartbeats(3, upgraded)

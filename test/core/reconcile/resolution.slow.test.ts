@@ -105,6 +105,23 @@ describe('a reconciliation in slices', () => {
     )
   })
 
+  // A staged loser would be merged at the commit if its winner had been collected by then.
+  it('stages no entry that loses', () => {
+    fc.assert(
+      fc.property(aHistory, (history) => {
+        const [responder, requester] = driftedApart(history)
+        const winners = resolvedAtOnce(responder, requester)
+        const from = requester.records.length
+        reconcile(responder, requester)
+        const staged = requester.records
+          .slice(from)
+          .flatMap((record) => (record.kind === 'stage' ? record.entries : []))
+        expect(winners).toEqual(expect.arrayContaining(staged.filter(({ key }) => KEYS.includes(key))))
+      }),
+      { numRuns: depth(25, 1_000) },
+    )
+  })
+
   it('leaves a log of which every prefix is a valid state, from which the node reaches the same values', () => {
     const shownAt = ({ wallMs }: ReplicaBench, entries: readonly Entry[]): Entry[] =>
       entries.filter((entry) => entry.kind === 'live' && !isExpired(entry, wallMs))

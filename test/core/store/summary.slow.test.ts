@@ -66,6 +66,20 @@ describe('a summary', () => {
     )
   })
 
+  // Reading the sketch brings it up to date, so a read after every step never sees two changes of one row.
+  it('has the right sketch after many steps without a reader', () => {
+    fc.assert(
+      fc.property(fc.array(fc.array(aStoreStep, { minLength: 20, maxLength: 40 }), { minLength: 3 }), (rounds) => {
+        const bench = new SteppedStore()
+        for (const steps of rounds) {
+          for (const step of steps) bench.step(step)
+          expect(bench.store.summary.sketch.prefix(64)).toEqual(freshOf(bench.store).sketch.prefix(64))
+        }
+      }),
+      { numRuns: depth(20, 300) },
+    )
+  })
+
   it('has fewer updates left after each step of preparation', () => {
     const store = newStore()
     for (let at = 0; at < 6_000; at++) store.apply(entryAt(`k${at}`, at, ORIGIN))

@@ -3,15 +3,16 @@
 import { describe, expect, it } from 'vitest'
 import { liveEntry } from '../../../src/core/model/entry.ts'
 import { WriteBatch } from '../../../src/core/writes/write-batch.ts'
+import { ENTRIES_MAX } from '../../../src/wire/encoding/limits.ts'
 import { PEER_ORIGIN } from '../../support/peer.ts'
 
-/** The sizes of the pieces for batches with these numbers of entries, 100 bytes each. */
-function piecesOf(batches: readonly number[], bytesMax: number): readonly number[] {
+/** The sizes of the pieces for batches with these numbers of entries. By default, each entry has 100 bytes. */
+function piecesOf(batches: readonly number[], bytesMax: number, value = new Uint8Array(81)): readonly number[] {
   const writeBatch = new WriteBatch()
   const ops: number[] = []
   let time = 0
   for (const size of batches) {
-    for (let i = 0; i < size; i++) writeBatch.add(liveEntry('key', ++time, PEER_ORIGIN, new Uint8Array(81)))
+    for (let i = 0; i < size; i++) writeBatch.add(liveEntry('key', ++time, PEER_ORIGIN, value))
     writeBatch.addCaller(time, { time, origin: PEER_ORIGIN })
     ops.push(time)
   }
@@ -35,5 +36,10 @@ describe('the writes of a turn', () => {
 
   it('are split within a batch that might not fit into a frame', () => {
     expect(piecesOf([170_000], 500)).toEqual([167_773, 2_227])
+  })
+
+  it('are split within a batch of more small entries than a message may have', () => {
+    const pieces = piecesOf([ENTRIES_MAX + 1], 500, new Uint8Array(0))
+    expect(Math.max(...pieces)).toBeLessThanOrEqual(ENTRIES_MAX)
   })
 })

@@ -7,9 +7,10 @@ import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { depth } from '../../support/depth.ts'
+import { readFormat } from '../format/format-reader.ts'
 import { type Bench, bench, close, crash, openWell, write } from '../log-fixture.ts'
 import { Lives, openModel } from '../model-log.ts'
-import { ModelState, stateAfter, story, take } from './model-state.ts'
+import { filesOf, logFiles, ModelState, stateAfter, story, take } from './model-state.ts'
 
 /**
  * A slice of a checkpoint has 64 KiB. The first state fits into one slice; the second takes several, while entries are
@@ -58,10 +59,10 @@ interface OpenTurn {
 
 /**
  * A log whose state shows its last write before the write is logged, as in a replica during a turn of the event loop.
- * The write comes directly before a callback of the disk: at the cut of the checkpoint, or while its entries are
- * written.
+ * The write comes directly before a callback of the disk: at the cut of the checkpoint, while its entries are
+ * written, or in its last slice.
  */
-function openTurn(seed: number, when: 'cut' | 'slice'): OpenTurn {
+function openTurn(seed: number, when: 'cut' | 'slice' | 'end'): OpenTurn {
   const on = bench(seed)
   on.disk.loseTail = 'unsynced'
   const [{ shape, segmentBytesMax }] = SHAPES
@@ -88,6 +89,7 @@ function openTurn(seed: number, when: 'cut' | 'slice'): OpenTurn {
   const inTurn = function* (entries: Iterator<LogRecord>): Iterator<LogRecord> {
     if (when === 'slice') show()
     yield* { [Symbol.iterator]: () => entries }
+    if (when === 'end') show()
   }
   let isFull = false
   const log = openWell(on, {
@@ -119,7 +121,7 @@ function openTurn(seed: number, when: 'cut' | 'slice'): OpenTurn {
 }
 
 describe('a write that becomes visible during a turn and is logged at its end', () => {
-  for (const when of ['cut', 'slice'] as const) {
+  for (const when of ['cut', 'slice', 'end'] as const) {
     it(`is in a checkpoint only together with the record that covers it (${when})`, () => {
       for (let seed = 1; seed <= depth(6, 40); seed++) {
         const { on, history } = openTurn(seed, when)
@@ -128,6 +130,16 @@ describe('a write that becomes visible during a turn and is logged at its end', 
         expect(report?.records).toBeLessThanOrEqual(history.length)
         expect(found.facts()).toBe(stateAfter(history.slice(0, report?.records)).facts())
       }
+    })
+
+    // The last slice may contain the write. The sync that the checkpoint awaits usually covers it, so crashes rarely show this.
+    it(`is among the records that its checkpoint requires of the log (${when})`, () => {
+      const { on, log } = openTurn(1, when)
+      close(on, log.log)
+      const files = logFiles(on.disk)
+      const { checkpoints, segments } = filesOf(files.keys())
+      const read = (name = '') => readFormat(files.get(name) ?? expect.unreachable())
+      expect(read(checkpoints[0]).records.at(-1)?.record).toEqual({ kind: 'end', through: read(segments.at(-1)).end })
     })
 
     it(`is counted once (${when})`, () => {
