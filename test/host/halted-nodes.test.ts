@@ -119,6 +119,39 @@ it('keeps waiting when the seed that has refused it goes down', async () => {
   expect(await servesAfter(150_000)).toBe(false)
 })
 
+it('serves with a changed secret two minutes after the seed that has refused it went down', async () => {
+  const { stage, restart, refuse, servesAfter } = await stoppedNode(OLD)
+  refuse(OTHER_SECRET)
+  await restart(NEW)
+  await servesAfter(1_000)
+  stage.net.kill('s1')
+  expect(await servesAfter(130_000)).toBe(true)
+})
+
+it.each([
+  ['has lost its secret', OLD, false],
+  ['never had a secret', UNSET, true],
+])('ends its wait for an open peer that dials it only if it may be right: it %s', async (_, former, serves) => {
+  const { stage, restart, refuse, servesAfter } = await stoppedNode(former)
+  refuse(LACKS_SECRET)
+  await restart(UNSET)
+  await servesAfter(1_000)
+  const peer = stage.host('b', undefined, ['a'])
+  expect(await servesAfter(8_000)).toBe(serves)
+  expect(peer.host.status().keys).toBe(serves ? 1 : 0)
+})
+
+it('remembers a lost secret until it is started with `none`', async () => {
+  const { restart, servesAfter } = await stoppedNode(OLD)
+  const errors: number[] = []
+  for (const secret of [UNSET, UNSET, 'none', UNSET]) {
+    const { logged } = await restart(secret, {}, [])
+    await servesAfter(500)
+    errors.push(logged.filter(({ level }) => level === 'error').length)
+  }
+  expect(errors).toEqual([1, 1, 0, 0])
+})
+
 it('looks for a member again before it serves, once its secret is corrected', async () => {
   const { setting, restart, refuse, servesAfter } = await stoppedNode(OLD)
   refuse(OTHER_SECRET)

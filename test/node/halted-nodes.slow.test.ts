@@ -26,6 +26,7 @@ const released = useRelease(RELEASES.find(({ name }) => name === '0.7.0') ?? exp
 interface Start {
   readonly secret?: string
   readonly main?: string
+  readonly seeds?: string
   readonly variables?: Record<string, string>
 }
 
@@ -37,11 +38,11 @@ async function securedCluster(scheme: string, size: number, main = PROGRAM) {
   const urls = addresses.map((address) => `${scheme}://${address}`)
   const processes: Subprocess[] = []
 
-  async function start(at: number, { secret, main = PROGRAM, variables }: Start) {
+  async function start(at: number, { secret, main = PROGRAM, seeds = urls.join(), variables }: Start) {
     await processes[at]?.kill()
     const place = ['--name', `n${at}`, '--listen', `${addresses[at]}`, '--advertise', `${urls[at]}`]
     const files = ['--data-dir', `n${at}`, '--tls-cert', 'node.pem', '--tls-key', 'node.pem']
-    const flags = [...place, ...files, '--seeds', urls.join(), '--join-timeout-ms', `${JOIN_TIMEOUT_MS}`]
+    const flags = [...place, ...files, '--seeds', seeds, '--join-timeout-ms', `${JOIN_TIMEOUT_MS}`]
     const env = { NODE_EXTRA_CA_CERTS: 'node.pem', HEARSAY_SECRET: secret, ...variables }
     const child = spawnProgram(process.execPath, [main, 'serve', ...flags], { cwd, env })
     processes[at] = child
@@ -92,6 +93,14 @@ describe.each(['ws', 'wss'])('over %s://', (scheme) => {
     expect(await priceAt(await start(1, { secret: RIGHT }))).toBe(3)
     expect(await priceAt(await start(1, { secret: RIGHT, main }))).toBe(3)
   })
+})
+
+it('a node that serves without its secret gets no link from members that dial it over wss://', async () => {
+  const { start } = await securedCluster('wss', 2)
+  const open = await start(1, { seeds: '127.0.0.1:1' })
+  expect(await priceAt(open)).toBe(3)
+  await open.child.stderr.until(/Refused a link to a node that could not authenticate/)
+  await expect(open.kv.put('role', 'admin', { ack: 2, timeout: 500 })).rejects.toThrow()
 })
 
 // The seeds have only a second to refuse this node, which a pause of the machine can use up.

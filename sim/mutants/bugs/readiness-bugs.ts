@@ -70,8 +70,8 @@ export const READINESS_BUGS: readonly Mutant[] = [
     rule: 'halt',
     checker: 'I19',
     text: 'A node whose secret is unchanged serves nothing after a restart, because its only seed has a wrong one.',
-    file: 'src/core/lifecycle/startup.ts',
-    find: 'this.ownSecret.isNew && seeds.countRefusing',
+    file: 'src/core/lifecycle/halt.ts',
+    find: 'this.#secret.isNew && seeds.countRefusing',
     replace: 'seeds.countRefusing',
   },
   {

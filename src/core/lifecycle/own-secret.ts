@@ -40,10 +40,13 @@ export class OwnSecret {
     return !this.isOpen && !secrets.some(({ id }) => id === this.#notedId)
   }
 
-  /** Only a serving node may call this. A second start with a wrong secret must find the same note as the first. */
+  /**
+   * Only a serving node may call this, because a second start with a wrong secret must find the same note as the first.
+   * A lost secret stays in the note until an operator sets a secret or `none`.
+   */
   note(): void {
     const id = this.#demandedId
-    if (id === this.#notedId) return
+    if (id === this.#notedId || this.isLost) return
     this.#notedId = id
     this.#context.effects.append({ kind: 'secret', id })
   }

@@ -7,7 +7,6 @@ import type { Voting } from '../agreement/voting.ts'
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
-import { isDialOnly } from '../membership/member-table.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { type OriginId, parseOrigin } from '../model/origin.ts'
@@ -17,6 +16,7 @@ import type { AntiEntropy } from '../sync/anti-entropy.ts'
 import type { RevocationExchange } from '../sync/revocation-exchange.ts'
 import { ClusterIdentity } from './cluster-identity.ts'
 import { Establishment } from './establishment.ts'
+import { Halt } from './halt.ts'
 import type { Identity } from './identity.ts'
 import { InheritedBounds } from './inherited-bounds.ts'
 import { Join } from './join.ts'
@@ -49,8 +49,6 @@ const TRANSITIONS: Transitions<Phase> = {
   ready: [],
 }
 
-/** One seed may have the wrong clock itself. */
-const CLOCK_WITNESSES_MIN = 2
 const SECRET_IS_LOST =
   'This node has used its data folder with a secret, and now has none. Unless a seed refuses it, it serves its data to everybody. Set the secret again, or HEARSAY_SECRET=none if this is intended'
 
@@ -67,6 +65,7 @@ export class Startup {
   readonly clusterIdentity: ClusterIdentity
   readonly establishment: Establishment
   readonly ownSecret: OwnSecret
+  readonly halt: Halt
   readonly readiness: Readiness
   readonly inheritedBounds: InheritedBounds
   readonly #tokenGate: TokenGate
@@ -90,6 +89,7 @@ export class Startup {
     this.clusterIdentity = new ClusterIdentity(context.effects)
     this.establishment = new Establishment(context)
     this.ownSecret = new OwnSecret(context)
+    this.halt = new Halt(context, this.ownSecret, () => this.isServing)
     this.readiness = new Readiness(context, parts.antiEntropy, parts.memory)
     this.inheritedBounds = new InheritedBounds(context, parts.antiEntropy)
     this.#tokenGate = new TokenGate(context, parts.revocationExchange)
@@ -111,16 +111,6 @@ export class Startup {
   /** Why a seed refuses this node, while that keeps it from serving or from being ready. */
   get refusal(): string | undefined {
     return !this.isServing || this.#isRefused ? this.#context.seeds.refusal : undefined
-  }
-
-  /**
-   * The rule `halt`: whether this node is open, and may be the only one. Over `wss://`, members with a secret trust its
-   * certificate and dial it, and their link would end its wait.
-   */
-  get mayLackSecret(): boolean {
-    if (this.isServing || !this.ownSecret.isOpen) return false
-    const { seeds } = this.#context
-    return seeds.hasUnanswered || seeds.countRefusing('lacksSecret') > 0
   }
 
   /** Whether this node has reached a member, and does not have its revocations yet. */
@@ -301,7 +291,7 @@ export class Startup {
     }
     const phase = this.#phases.current
     // The search begins again when the halt ends, so that the node compares its data before it serves.
-    if (phase.kind === 'returning' && this.#mustHalt) phase.sinceMs = now.monoMs
+    if (phase.kind === 'returning' && this.halt.applies(now.monoMs)) phase.sinceMs = now.monoMs
     const mightMissCluster = this.#mayMissCluster(now.monoMs)
     this.#judgeSeeds(now.monoMs)
     const hasNews = compared.size !== this.#comparedCount || mightMissCluster !== this.#mayMissCluster(now.monoMs)
@@ -319,17 +309,6 @@ export class Startup {
     // The rule `refused`. A node that is not established awaits a member instead.
     const hasReturnedAlone = run.isEstablished && this.#comparedMs === undefined
     this.#isRefused = hasReturnedAlone && seeds.isStillRefused(nowMs) && nowMs < createdMs + options.readyAloneAfterMs
-  }
-
-  /** The rule `halt`: whether the refusals of the seeds show that this node is wrong, rather than they or the line. */
-  get #mustHalt(): boolean {
-    const { seeds, options } = this.#context
-    const lacksSecret = this.ownSecret.isOpen && seeds.countRefusing('lacksSecret') > 0
-    // A shop must sell even if it has missed a rotation. Without any setting, it may be open by mistake.
-    if (isDialOnly(options)) return lacksSecret && this.ownSecret.isUnset
-    const hasWrongSecret = this.ownSecret.isNew && seeds.countRefusing('otherSecret') > 0
-    const isClockAhead = seeds.countRefusing('clockAhead') >= CLOCK_WITNESSES_MIN
-    return lacksSecret || hasWrongSecret || isClockAhead
   }
 
   #mayMissCluster(nowMs: number): boolean {
@@ -372,8 +351,6 @@ export class Startup {
     const isNew = membership.isAlone && state.store.heldCount === 0
     if (seeds.isRefused && isNew) return Number.POSITIVE_INFINITY
     const mayReachMember = linked.size > 0 || seeds.isRefused
-    // The rule `halt` needs the refusal before the node serves, even over a slow line.
-    const mayBeRefused = this.ownSecret.isLost || (this.ownSecret.isNew && seeds.hasUnanswered)
-    return mayReachMember || mayBeRefused ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
+    return mayReachMember || this.halt.awaitsRefusal ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
   }
 }

@@ -33,7 +33,7 @@ class Seed {
   rejection: { readonly reason: string; readonly untilMs: number } | undefined
   /** Until when a rejection counts that has probably come from a node. Never after `rejection.untilMs`. */
   foreignUntilMs = Number.NEGATIVE_INFINITY
-  /** Why a node has last refused this one there; `undefined` once any link opens. It does not expire. */
+  /** Why a node has last refused this one there; `undefined` once any link opens. */
   refusalCause: RefusalCause | undefined
 
   constructor(address: string) {
@@ -101,9 +101,15 @@ export class SeedTable {
     return this.#refusedByNodeMs !== undefined && nowMs < this.#refusedByNodeMs + REJECTION_MS
   }
 
-  /** The number of seeds whose latest refusal since this node had a link has this cause. */
-  countRefusing(cause: RefusalCause): number {
-    return this.#seeds.filter(({ refusalCause }) => refusalCause === cause).length
+  /** The number of seeds that have recently refused this node for this cause, unless it has had a link since. */
+  countRefusing(cause: RefusalCause, nowMs: number): number {
+    const isRecent = ({ rejection }: Seed): boolean => rejection !== undefined && nowMs < rejection.untilMs
+    return this.#seeds.filter((seed) => seed.refusalCause === cause && isRecent(seed)).length
+  }
+
+  /** Whether a seed has refused this node for lack of a secret since it had a link. That does not expire. */
+  get hasDemandedSecret(): boolean {
+    return this.#seeds.some(({ refusalCause }) => refusalCause === 'lacksSecret')
   }
 
   /** Whether the first dial of another node's seed address is still under way. */

@@ -187,8 +187,9 @@ interface PeerLinksOptions extends OwnNode {
   evicts?(): boolean
   knowsVoters?(): boolean
   isEstablished(): boolean
-  /** If so, this node checks the proof that a peer offers, although it demands none. */
-  mayLackSecret?(): boolean
+  /** Whether this node checks the proof that a peer offers, although it demands none. */
+  checksProofs?(): boolean
+  refusesPeers?(): boolean
 }
 
 export class PeerLinks {
@@ -280,7 +281,7 @@ export class PeerLinks {
 
   /** Accepts an incoming link that is already open. */
   accept(link: Link): LinkEvents | undefined {
-    if (this.#isClosed) return undefined
+    if (this.#isClosed || this.#options.refusesPeers?.() === true) return undefined
     const connection = this.#add(link)
     return {
       opened: () => this.#opened(connection),
@@ -539,7 +540,7 @@ export class PeerLinks {
     if (connection.isClosing) return
     const token = parseProof(hello.features)
     if (token !== '') {
-      const needsCheck = !hasProof(connection, this.#options.access) || this.#options.mayLackSecret?.() === true
+      const needsCheck = !hasProof(connection, this.#options.access) || this.#options.checksProofs?.() === true
       // The usual hello follows.
       if (needsCheck) this.#checkProof(connection, name, token)
       return
