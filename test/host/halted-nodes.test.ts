@@ -119,14 +119,18 @@ it('keeps waiting when the seed that has refused it goes down', async () => {
   expect(await servesAfter(150_000)).toBe(false)
 })
 
-it('serves with a changed secret two minutes after the seed that has refused it went down', async () => {
-  const { stage, restart, refuse, servesAfter } = await stoppedNode(OLD)
-  refuse(OTHER_SECRET)
-  await restart(NEW)
-  await servesAfter(1_000)
-  stage.net.kill('s1')
-  expect(await servesAfter(130_000)).toBe(true)
-})
+it.each(['goes down', 'becomes a portal'])(
+  'serves with a changed secret two minutes after its seed %s',
+  async (how) => {
+    const { stage, restart, refuse, servesAfter } = await stoppedNode(OLD)
+    refuse(OTHER_SECRET)
+    await restart(NEW)
+    await servesAfter(1_000)
+    if (how === 'goes down') stage.net.kill('s1')
+    else refuse(PLAIN_ANSWER)
+    expect(await servesAfter(130_000)).toBe(true)
+  },
+)
 
 it.each([
   ['has lost its secret', OLD, false],
@@ -139,6 +143,17 @@ it.each([
   const peer = stage.host('b', undefined, ['a'])
   expect(await servesAfter(8_000)).toBe(serves)
   expect(peer.host.status().keys).toBe(serves ? 1 : 0)
+})
+
+it('accepts no peer without its secret while a seed has not answered', async () => {
+  const { stage, restart, servesAfter } = await stoppedNode(OLD)
+  stage.net.deaf = true
+  const { host } = await restart(UNSET)
+  await servesAfter(500)
+  stage.net.deaf = false
+  stage.host('b', undefined, ['a'])
+  await servesAfter(2_000)
+  expect(host.status().links).toBe(0)
 })
 
 it('remembers a lost secret until it is started with `none`', async () => {

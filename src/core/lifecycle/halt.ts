@@ -51,7 +51,8 @@ export class Halt {
 
   /** Whether the node accepts no links, since anybody could start a peer that copies its data and ends its wait. */
   get refusesPeers(): boolean {
-    return !this.#isServing() && this.#secret.isLost && this.#lacksSecret
+    if (this.#isServing() || !this.#secret.isLost) return false
+    return this.#context.seeds.hasUnanswered || this.#lacksSecret
   }
 
   get #lacksSecret(): boolean {

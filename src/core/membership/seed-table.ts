@@ -33,8 +33,8 @@ class Seed {
   rejection: { readonly reason: string; readonly untilMs: number } | undefined
   /** Until when a rejection counts that has probably come from a node. Never after `rejection.untilMs`. */
   foreignUntilMs = Number.NEGATIVE_INFINITY
-  /** Why a node has last refused this one there; `undefined` once any link opens. */
-  refusalCause: RefusalCause | undefined
+  /** The latest refusal there that only a node can have sent; `undefined` once any link opens. */
+  nodeRefusal: { readonly cause: RefusalCause; readonly untilMs: number } | undefined
 
   constructor(address: string) {
     this.address = address
@@ -56,8 +56,6 @@ export class SeedTable {
   readonly #seeds: readonly Seed[]
   /** When a seed last refused this node while it had no link, in monotonic ms. */
   #refusedMs: number | undefined
-  /** The same for refusals that only a node can have sent; `undefined` once a link opens. */
-  #refusedByNodeMs: number | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -78,8 +76,7 @@ export class SeedTable {
 
   linked(): void {
     this.refusal = undefined
-    this.#refusedByNodeMs = undefined
-    for (const seed of this.#seeds) seed.refusalCause = undefined
+    for (const seed of this.#seeds) seed.nodeRefusal = undefined
   }
 
   failureAt(address: string): DialFailure | undefined {
@@ -98,18 +95,17 @@ export class SeedTable {
 
   /** Like `isStillRefused`, but without the answers that may come from a captive portal. */
   isRefusedByNode(nowMs: number): boolean {
-    return this.#refusedByNodeMs !== undefined && nowMs < this.#refusedByNodeMs + REJECTION_MS
+    return this.#seeds.some(({ nodeRefusal }) => nodeRefusal !== undefined && nowMs < nodeRefusal.untilMs)
   }
 
   /** The number of seeds that have recently refused this node for this cause, unless it has had a link since. */
   countRefusing(cause: RefusalCause, nowMs: number): number {
-    const isRecent = ({ rejection }: Seed): boolean => rejection !== undefined && nowMs < rejection.untilMs
-    return this.#seeds.filter((seed) => seed.refusalCause === cause && isRecent(seed)).length
+    return this.#seeds.filter(({ nodeRefusal }) => nodeRefusal?.cause === cause && nowMs < nodeRefusal.untilMs).length
   }
 
   /** Whether a seed has refused this node for lack of a secret since it had a link. That does not expire. */
   get hasDemandedSecret(): boolean {
-    return this.#seeds.some(({ refusalCause }) => refusalCause === 'lacksSecret')
+    return this.#seeds.some(({ nodeRefusal }) => nodeRefusal?.cause === 'lacksSecret')
   }
 
   /** Whether the first dial of another node's seed address is still under way. */
@@ -193,9 +189,7 @@ export class SeedTable {
     if (kind !== 'refused' || linked.size > 0) return
     this.#refusedMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
-    if (failure.refusal === 'noKeyedNode') return
-    this.#refusedByNodeMs = nowMs
-    seed.refusalCause = failure.refusal
+    if (failure.refusal !== 'noKeyedNode') seed.nodeRefusal = { cause: failure.refusal, untilMs }
   }
 
   #at(address: string): Seed {
