@@ -7,7 +7,7 @@ import { HearsayError, invalidArgument } from '../../core/errors.ts'
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Aborts the call, which fails with `ERR_ABORTED`. A call that is still waiting is never sent. */
+  /** Aborts the call, which fails with `ERR_ABORTED`. It is never sent afterwards, but a node that has it may still apply it. */
   readonly signal?: AbortSignal | undefined
   /**
    * The timeout of the call, in ms, ≥ 0. Default: the client's `timeout` on a remote store, and none on an embedded

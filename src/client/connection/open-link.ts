@@ -85,12 +85,12 @@ export class OpenLink {
     this.#owner.transmit(frame)
   }
 
-  /** How long ago a pause began after which the node has not answered a ping, or 0. */
+  /** How long ago a pause began after which the node has not confirmed the connection, or 0. */
   unconfirmedMs(): number {
     const { pauses } = this.#owner
     const unconfirmedMs = pauses.unconfirmedMs()
     // Do not wait for the next check, which comes only once a minute in a hidden tab.
-    if (pauses.needsPing) this.#ping()
+    this.#confirmAfterPause()
     return unconfirmedMs
   }
 
@@ -140,7 +140,8 @@ export class OpenLink {
       return
     }
     this.#scheduleCheck(this.#urgentPing === undefined ? SILENCE_CHECK_MS : WAKE_ANSWER_MS)
-    if (this.#silentChecks === CHECKS_BEFORE_PING || this.#owner.pauses.needsPing) this.#ping()
+    if (this.#silentChecks === CHECKS_BEFORE_PING) this.#ping()
+    this.#confirmAfterPause()
     this.#owner.checked('alive')
   }
 
@@ -153,10 +154,18 @@ export class OpenLink {
 
   #ping(): number {
     const id = this.#owner.nextId()
-    this.#owner.pauses.pinged(id)
-    // Unlike `send`, this starts no probe: a busy program that reads an age could not receive the reply in time.
-    this.#owner.transmit(encodeClientFrame({ kind: 'ping', id }))
+    this.send(encodeClientFrame({ kind: 'ping', id }))
     return id
+  }
+
+  /** The reply to a ping can overtake changes that the node has held back during the pause, but older nodes offer no more. */
+  #confirmAfterPause(): void {
+    const { pauses } = this.#owner
+    if (!pauses.needsConfirmation) return
+    const id = this.#owner.nextId()
+    pauses.asked(id)
+    // Unlike `send`, this starts no probe: a busy program that reads an age could not receive the reply in time.
+    this.#owner.transmit(encodeClientFrame({ kind: supports(this.node.features, 'drain') ? 'drain' : 'ping', id }))
   }
 
   #hasSlept(): boolean {

@@ -1,7 +1,7 @@
 /**
  * Notices that the process was frozen or its machine asleep, and tracks up to when the client has received everything
  * that its node sent. After a pause, the connection may be dead, and a frame proves nothing because it may have waited in
- * the socket. Only the reply to a ping shows that the client has caught up, and only to the time of that ping.
+ * the socket. Only the reply to a later `drain` shows that the client has caught up, and only to the time of that request.
  */
 
 import type { Clock } from '../../core/ports.ts'
@@ -18,10 +18,10 @@ export class PauseDetector {
   #sleptMs = 0
   #runningMs = 0
   #heardMs = 0
-  /** The start of a pause, until a prompt reply to a ping has confirmed the connection. */
+  /** The start of a pause, until a prompt reply has confirmed the connection. */
   #unconfirmedSinceMs: number | undefined
-  /** When each unanswered ping of the current connection was sent, by id. */
-  readonly #pings = new Map<number, number>()
+  /** The request for a confirmation that the node has not answered yet. */
+  #request: { readonly id: number; readonly sentMs: number } | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -49,9 +49,9 @@ export class PauseDetector {
     return Math.min(this.#heardMs, this.#unconfirmedSinceMs ?? this.#heardMs)
   }
 
-  /** Whether there is an unconfirmed pause, and no ping in flight. */
-  get needsPing(): boolean {
-    return this.#unconfirmedSinceMs !== undefined && this.#pings.size === 0
+  /** Whether there is an unconfirmed pause, and no request in flight. */
+  get needsConfirmation(): boolean {
+    return this.#unconfirmedSinceMs !== undefined && this.#request === undefined
   }
 
   /** A new connection has opened. Earlier pauses do not concern it. */
@@ -59,7 +59,7 @@ export class PauseDetector {
     this.#runningMs = this.nowMs()
     this.#heardMs = this.#runningMs
     this.#unconfirmedSinceMs = undefined
-    this.#pings.clear()
+    this.#request = undefined
   }
 
   /** Returns the current time. */
@@ -74,16 +74,15 @@ export class PauseDetector {
     this.#heardMs = this.noteRunning()
   }
 
-  pinged(id: number): void {
-    this.#pings.set(id, this.noteRunning())
+  asked(id: number): void {
+    this.#request = { id, sentMs: this.noteRunning() }
   }
 
   /** Called with the id of every reply, after `heard`. */
   answered(id: number): void {
-    const sentMs = this.#pings.size === 0 ? undefined : this.#pings.get(id)
-    if (sentMs === undefined) return
-    this.#pings.delete(id)
-    if (this.#unconfirmedSinceMs === undefined) return
+    if (id !== this.#request?.id) return
+    const { sentMs } = this.#request
+    this.#request = undefined
     const mayHaveWaitedInSocket = this.#heardMs - sentMs > PAUSE_MS
     this.#unconfirmedSinceMs = mayHaveWaitedInSocket ? sentMs : undefined
   }

@@ -40,7 +40,7 @@ export interface MirrorOwner {
 }
 
 export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, WatchSink {
-  declare readonly ready: Promise<this>
+  readonly ready: Promise<this>
   declare readonly closed: Promise<HearsayError>
   declare readonly ageMs: number
   readonly #followed: Followed<V>
@@ -59,8 +59,8 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   #reload: { readonly error?: HearsayError } | undefined
   #isOver = false
   #wasReady = false
-  /** The promises that the program has accessed, and through which it can therefore learn of the end. */
-  readonly #accessed = new Set<'ready' | 'closed'>()
+  /** Whether the program has accessed `closed`, and can therefore learn of the end. */
+  #isEndObserved = false
   #snapshot: ReadonlyMap<string, V> | undefined
   #setReady = (_: this): void => {}
   #setClosed = (_: HearsayError): void => {}
@@ -78,14 +78,13 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     const closed = new Promise<HearsayError>((resolve) => {
       this.#setClosed = resolve
     })
-    const ready = new Promise<this>((resolve, reject) => {
+    this.ready = new Promise((resolve, reject) => {
       this.#setReady = resolve
       void closed.then(reject)
     })
     // An application that never awaits `ready` receives the error through `closed`.
-    ready.catch(() => {})
-    this.#expose('ready', ready)
-    this.#expose('closed', closed)
+    this.ready.catch(() => {})
+    this.#exposeClosed(closed)
     // Unlike fields, these properties do not show when a mirror is printed or compared.
     for (const name of DETACHABLE)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true })
@@ -225,19 +224,27 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   }
 
   fail(error: HearsayError): void {
-    const isNoticed = this.#accessed.has('closed') || (this.#accessed.has('ready') && !this.#wasReady)
-    if (error.code === 'ERR_NOT_ALLOWED' && !isNoticed) warnOnce(ENDED_BY_TOKEN)
+    // Before that, `ready` reports the error.
+    const isUnnoticed = this.#wasReady && !this.#isEndObserved
+    if (error.code === 'ERR_NOT_ALLOWED' && isUnnoticed) warnOnce(ENDED_BY_TOKEN)
     this.#isOver = true
     this.#staged.clear()
     this.#setClosed(error)
   }
 
-  #expose(name: 'ready' | 'closed', promise: Promise<unknown>): void {
-    const get = (): Promise<unknown> => {
-      this.#accessed.add(name)
-      return promise
-    }
-    Object.defineProperty(this, name, { get, enumerable: true, configurable: true })
+  /** Apart from noting its use, `closed` behaves like a field, so that wrappers and mocks can replace it. */
+  #exposeClosed(closed: Promise<HearsayError>): void {
+    const field = { enumerable: true, configurable: true }
+    Object.defineProperty(this, 'closed', {
+      ...field,
+      get: () => {
+        this.#isEndObserved = true
+        return closed
+      },
+      set(value: unknown) {
+        Object.defineProperty(this, 'closed', { ...field, value, writable: true })
+      },
+    })
   }
 
   /** `onReset` runs in a microtask, ahead of the listeners and of code that awaits `ready`. */

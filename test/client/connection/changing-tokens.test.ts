@@ -147,11 +147,17 @@ describe('a mirror that the next token does not allow', () => {
   })
 })
 
-it('a mirror that is refused from the start warns unless the program learns that from ready', async () => {
+it('a mirror that is refused from the start does not warn, because the program may await ready later', async () => {
   const { time, kv, state, disconnect } = await signedIn()
   state.write = ['other/']
   disconnect()
   await time.advance(2_000)
-  expect(await warningsOf(() => time.result(kv.mirror('flags/').ready.catch(() => {})))).toEqual([])
-  expect(await warningsOf(() => time.result(Promise.resolve(kv.mirror('flags/'))))).toHaveLength(1)
+  expect(await warningsOf(() => time.result(Promise.resolve(kv.mirror('flags/'))))).toEqual([])
+})
+
+it('a wrapper can replace the promises of a mirror', async () => {
+  const { kv } = await signedIn()
+  const promises = { ready: Promise.resolve(), closed: Promise.resolve() }
+  const wrapper = Object.assign(Object.create(kv.mirror('flags/')), promises)
+  expect(wrapper.closed).toBe(promises.closed)
 })

@@ -28,6 +28,7 @@ const MIRRORS = {
 async function inSync(open: (kv: Client<string>) => Mirror, kind: string) {
   const { time, net, serve } = virtual()
   const { ends } = serve(A)
+  const writer = connectOver({ transport: net, timers: time, clock: time, rng: seededRng(2) })
   let pausedMs = 0
   const clock = {
     wallMs: () => time.wallMs() + pausedMs,
@@ -52,7 +53,7 @@ async function inSync(open: (kv: Client<string>) => Mirror, kind: string) {
       for (const clientEnd of net.ends) clientEnd.stalled = true
     }
   }
-  return { time, net, kv, mirror, pause, holdReplies }
+  return { time, net, kv, mirror, pause, holdReplies, ends, writer }
 }
 
 describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
@@ -98,6 +99,26 @@ describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
       pause()
       expect(mirror.ageMs).toBe(ageMs + PAUSE_MS)
     })
+  })
+
+  it('keeps its age until it has the changes that the node has held back during a pause', async () => {
+    const { time, mirror, pause, ends, writer } = await inSync(open, 'freeze')
+    const [end = expect.unreachable()] = ends
+    const other = writer(A, { codec: string })
+    onTestFinished(() => void other.close())
+    const isMap = open === MIRRORS['the mirror of a map']
+    const write = (key: string, value: string): Promise<unknown> =>
+      isMap ? other.map('flags').set(key, value) : other.put(`flags/${key}`, value)
+    end.stalled = true
+    for (let at = 0; at < 40; at++) await time.result(write(`large${at}`, 'x'.repeat(100_000)))
+    await time.result(write('last', 'new'))
+    pause()
+    expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS)
+    await time.settle()
+    end.resume()
+    while (mirror.ageMs > 0 && time.turn()) await promisesRun()
+    expect(mirror.ageMs).toBe(0)
+    expect(mirror.size).toBe(41)
   })
 
   it('measures its age from the last frame once it has noticed a silent connection', async () => {
