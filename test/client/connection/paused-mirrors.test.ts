@@ -110,7 +110,7 @@ describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
     const write = (key: string, value: string): Promise<unknown> =>
       isMap ? other.map('flags').set(key, value) : other.put(`flags/${key}`, value)
     end.stalled = true
-    for (let at = 0; at < 40; at++) await time.result(write(`large${at}`, 'x'.repeat(100_000)))
+    for (let at = 0; at < 150; at++) await time.result(write(`large${at}`, 'x'.repeat(100_000)))
     await time.result(write('last', 'new'))
     pause()
     expect(mirror.ageMs).toBeGreaterThanOrEqual(PAUSE_MS)
@@ -118,7 +118,7 @@ describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
     end.resume()
     while (mirror.ageMs > 0 && time.turn()) await promisesRun()
     expect(mirror.ageMs).toBe(0)
-    expect(mirror.size).toBe(41)
+    expect(mirror.size).toBe(151)
   })
 
   it('measures its age from the last frame once it has noticed a silent connection', async () => {
