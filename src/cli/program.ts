@@ -7,6 +7,7 @@
 
 import { isatty } from 'node:tty'
 import { muteWarnings } from '../client/calls/warnings.ts'
+import { isolateLaunchedNode } from '../local/launch-settings.ts'
 import { runCommand } from './command/run-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from './io/exit-codes.ts'
 import { type Io, readEnvironment } from './io/io.ts'
@@ -67,6 +68,7 @@ for (const signal of Object.keys(EXIT_BY_SIGNAL) as StopSignal[]) process.on(sig
 if (process.platform === 'win32') process.on('SIGBREAK', () => stop('SIGINT'))
 
 const { stdin, stdout, stderr, env } = process
+isolateLaunchedNode(env)
 const io: Io = {
   env: readEnvironment(env),
   stdin,

@@ -15,6 +15,8 @@ const SETTLE_WAIT_MS = 30_000
 /** Voters that all reach each other recover within this time, unless most of them have lost their disks. */
 const RECOVERY_WAIT_MS = 10_000
 
+type Others = () => Promise<readonly NodeContents[]>
+
 /** Waits until the running nodes of each side reach each other. Resolves with the elapsed time in ms. */
 export function untilLinked(group: NodeGroup, limitMs: number = SETTLE_WAIT_MS): Promise<number> {
   return untilNone(group, limitMs, async () => {
@@ -22,6 +24,17 @@ export function untilLinked(group: NodeGroup, limitMs: number = SETTLE_WAIT_MS):
     const problems = await Promise.all(views.map(({ node }) => missingLinks(group, node, views)))
     return problems.flat()
   })
+}
+
+/** Waits until the running nodes on their sides reach these members, which the group has not started. */
+export async function untilAddedLinked(group: NodeGroup, names: readonly string[]): Promise<void> {
+  const problemsOf = async (name: string): Promise<string[]> => {
+    const lists = await Promise.all(group.reachableFrom(name).map((node) => node.members(REPORT_WAIT_MS)))
+    const reports = lists.map((members) => members?.find((member) => member.name === name))
+    const isReached = reports.every((report) => report?.status === 'alive') && reports.some((report) => report?.linked)
+    return isReached || reports.length === 0 ? [] : [`the nodes on its side do not reach ${name}`]
+  }
+  await untilNone(group, SETTLE_WAIT_MS, async () => (await Promise.all(names.map(problemsOf))).flat())
 }
 
 /** After a node or a link has returned, waits until the next fault cannot overlap with the previous one. */
@@ -62,24 +75,30 @@ export async function untilReady(group: NodeGroup): Promise<void> {
 
 /**
  * Waits until the running nodes have the same data, also on their disks, so that a crash cannot undo it. With `sideOf`,
- * only the nodes on the side of that one count.
+ * only the nodes on the side of that one count. `others` returns the data of further members that count.
  */
-export async function untilConverged(group: NodeGroup, limitMs: number, sideOf?: string): Promise<number> {
-  let views: readonly NodeView[] = []
+export async function untilConverged(
+  group: NodeGroup,
+  limitMs: number,
+  sideOf?: string,
+  others?: Others,
+): Promise<number> {
+  let contents: readonly NodeContents[] = []
   const tookMs = await until(limitMs, async () => {
-    views = await group.view(sideOf === undefined ? group.running : group.reachableFrom(sideOf))
+    const views = await group.view(sideOf === undefined ? group.running : group.reachableFrom(sideOf))
     group.checkOpen()
     if (views.length === 0) throw new HearsayError('ERR_UNREACHABLE', 'no node is running')
-    return haveConverged(views.map(contentsOf))
+    contents = [...views.map(contentsOfView), ...((await others?.()) ?? [])]
+    return haveConverged(contents)
   })
   if (tookMs !== undefined) return tookMs
-  throw notConverged(views.map(contentsOf), limitMs, group.sides.length > 0)
+  throw notConverged(contents, limitMs, group.sides.length > 0)
 }
 
 /** Like `untilConverged`, but a script must not pass because a node has failed, or has yet to begin its start. */
-export async function untilAllConverged(group: NodeGroup, limitMs: number): Promise<number> {
+export async function untilAllConverged(group: NodeGroup, limitMs: number, others?: Others): Promise<number> {
   await group.untilChanged()
-  return untilConverged(group, limitMs).finally(() => refuseFailures(group.nodes))
+  return untilConverged(group, limitMs, undefined, others).finally(() => refuseFailures(group.nodes))
 }
 
 function refuseFailures(nodes: readonly LocalNode[]): void {
@@ -88,12 +107,16 @@ function refuseFailures(nodes: readonly LocalNode[]): void {
 
 /** Whether all nodes hold the same entries. Silent nodes count as different. */
 export function areEqual(views: readonly NodeView[]): boolean {
-  return haveSameContents(views.map(contentsOf))
+  return haveSameContents(views.map(contentsOfView))
 }
 
-function contentsOf({ node, report }: NodeView): NodeContents {
+function contentsOfView({ node, report }: NodeView): NodeContents {
+  return contentsOf(node.name, report)
+}
+
+export function contentsOf(name: string, report: StatusReport | undefined): NodeContents {
   const isSaving = report?.logPendingBytes !== 0 || report.isMerging === true
-  return { name: node.name, fingerprint: report?.fingerprint, isSaving }
+  return { name, fingerprint: report?.fingerprint, isSaving }
 }
 
 async function untilNone(group: NodeGroup, limitMs: number, find: () => Promise<readonly string[]>): Promise<number> {

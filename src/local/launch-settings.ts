@@ -4,6 +4,9 @@ import type { DashboardSettings } from '../diagnosis/cluster-views.ts'
 
 export const LAUNCH_VARIABLE = 'HEARSAY_LOCAL_NODE'
 
+/** The user has set these for other nodes and clients, or for a terminal. A name may follow a byte order mark. */
+export const FOREIGN_VARIABLE: RegExp = /(^|\s)HEARSAY_|^FORCE_COLOR$/i
+
 export interface LaunchSettings {
   readonly dashboard?: DashboardSettings | undefined
   /** No node has used the address before, so no former peer can bring voters. */
@@ -16,6 +19,19 @@ export interface LaunchSettings {
 
 /** A message to the process of a node. A pause lasts as long as its file exists. */
 export type NodeOrder = { readonly kind: 'stop' } | { readonly kind: 'pause'; readonly file: string }
+
+/**
+ * In a node of a local cluster, removes the user's variables, and sets the secret of the cluster. Its parent has passed on
+ * none of them, but Bun and modules in `NODE_OPTIONS` load them again from the project's `.env`.
+ */
+export function isolateLaunchedNode(env: Record<string, string | undefined>): void {
+  const text = env[LAUNCH_VARIABLE]
+  if (!text) return
+  const { secret, ...settings } = JSON.parse(text)
+  for (const name of Object.keys(env)) if (FOREIGN_VARIABLE.test(name)) delete env[name]
+  env[LAUNCH_VARIABLE] = JSON.stringify(settings)
+  if (secret) env.HEARSAY_SECRET = secret
+}
 
 export function launchSettingsIn(env: Readonly<Record<string, string | undefined>>): LaunchSettings | undefined {
   const text = env[LAUNCH_VARIABLE]

@@ -3,25 +3,23 @@
 import { readFileSync } from 'node:fs'
 import type { Client, ConnectOptions } from '../client/client.ts'
 import { partsOf } from '../client/client-parts.ts'
-import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { HearsayError } from '../core/errors.ts'
 import { until } from '../platform/poll.ts'
 import { sleep } from '../platform/real-timers.ts'
 import { connectToNodes } from './cluster-client.ts'
 import { checkClusterOptions, type LocalClusterOptions } from './cluster-options.ts'
+import { ClusterPartitions } from './cluster-partitions.ts'
 import { startAndRecover, untilAllConverged, untilRecovered } from './group-waits.ts'
 import type { LocalNode } from './local-node.ts'
-import type { NodeGroup, Sides } from './node-group.ts'
+import type { NodeGroup } from './node-group.ts'
 import { type OpenGroup, openGroup } from './open-group.ts'
 import {
   type ConvergedOptions,
-  checkGroups,
   checkMs,
   convergedTimeoutOf,
-  repeatedNode,
   type TestCluster,
   warnOfExtra,
   warnOfNoEffect,
-  warnOfSingleGroup,
 } from './test-cluster.ts'
 
 const RELEASE_WAIT_MS = 1_000
@@ -40,9 +38,13 @@ export interface LocalCluster extends TestCluster, AsyncDisposable {
   /**
    * Cuts the links between these groups of nodes, in addition to earlier partitions. A node in no group is isolated.
    * Resolves with a function that ends only this partition.
+   *
+   * The groups may also name members that have joined through `urls`, such as the embedded node of your application. All
+   * such members then count as nodes. If one lacks the option `faults`, the call fails with `ERR_INVALID_ARGUMENT`, and
+   * changes nothing.
    */
   partition(...groups: (readonly string[])[]): Promise<() => Promise<void>>
-  /** Ends all partitions. Resolves when the running nodes are linked again; `converged` waits for their data. */
+  /** Ends all partitions. Resolves when the running members are linked again; `converged` waits for their data. */
   heal(): Promise<void>
   /** Kills a node with SIGKILL. Its disk stays, and it is down until you call `start`. */
   crash(node: string): Promise<void>
@@ -79,7 +81,7 @@ class RunningCluster implements LocalCluster {
   readonly dir: string
   readonly #group: NodeGroup
   readonly #closeGroup: () => Promise<void>
-  readonly #partitions = new Set<Sides>()
+  readonly #partitions: ClusterPartitions
   #clients: readonly Pick<Client, 'status' | 'close'>[] = []
   #closing: Promise<void> | undefined
 
@@ -89,6 +91,7 @@ class RunningCluster implements LocalCluster {
     this.redisUrls = group.places.flatMap(({ options: { resp } }) => (resp === undefined ? [] : `redis://${resp}`))
     this.dir = dir
     this.#group = group
+    this.#partitions = new ClusterPartitions(group)
     this.#closeGroup = close
   }
 
@@ -96,29 +99,22 @@ class RunningCluster implements LocalCluster {
     const group = this.#group
     const places = [nodes].flat().map((name) => this.#node(name).place)
     const isCutOff = (port: number): boolean => {
-      const target = group.places.find((place) => place.port === port)
+      const target = this.#partitions.nameAt(port)
       // The first dial, which precedes the assignment of `client`, goes to a given node.
-      if (target === undefined || places.includes(target)) return false
-      return group.beyondCut(client.node ?? '').includes(target.name)
+      if (target === undefined || places.some(({ name }) => name === target)) return false
+      return group.beyondCut(client.node ?? '').includes(target)
     }
     const client: Client<V> = connectToNodes(places, options, isCutOff)
     this.#clients = [...this.#clients.filter(({ status }) => status !== 'closed'), client]
     return client
   }
 
-  async partition(...groups: (readonly string[])[]): Promise<() => Promise<void>> {
-    checkGroups(groups, this.#group.names)
-    const twice = repeatedNode(groups)
-    if (twice !== undefined) throw invalidArgument(`${twice} can be on one side only`)
-    warnOfSingleGroup(groups, this.#group.names)
-    const partition = groups.map((names) => [...names])
-    this.#partitions.add(partition)
-    await this.#applyPartitions()
-    return () => this.#endPartitions([partition])
+  partition(...groups: (readonly string[])[]): Promise<() => Promise<void>> {
+    return this.#partitions.begin(groups)
   }
 
   heal(): Promise<void> {
-    return this.#endPartitions([...this.#partitions])
+    return this.#partitions.heal()
   }
 
   async crash(name: string, extra?: unknown): Promise<void> {
@@ -159,7 +155,7 @@ class RunningCluster implements LocalCluster {
   }
 
   async converged(options?: ConvergedOptions): Promise<void> {
-    await untilAllConverged(this.#group, convergedTimeoutOf(options))
+    await untilAllConverged(this.#group, convergedTimeoutOf(options), () => this.#partitions.addedContents())
   }
 
   log(name: string): string {
@@ -176,6 +172,7 @@ class RunningCluster implements LocalCluster {
   }
 
   async #close(): Promise<void> {
+    await this.#partitions.warnOfBridges()
     // A client first releases its leases, which can take long if its node is paused or has no quorum.
     for (const client of this.#clients) void client.close()
     await until(RELEASE_WAIT_MS, () => this.#clients.every(({ status }) => status === 'closed'))
@@ -186,27 +183,4 @@ class RunningCluster implements LocalCluster {
     this.#group.checkOpen()
     return this.#group.get(name)
   }
-
-  async #endPartitions(partitions: readonly Sides[]): Promise<void> {
-    for (const partition of partitions) this.#partitions.delete(partition)
-    await this.#applyPartitions()
-    await untilRecovered(this.#group)
-  }
-
-  #applyPartitions(): Promise<void> {
-    return this.#group.partition(combinedSides([...this.#partitions], this.#group.names))
-  }
-}
-
-/** Two nodes are on the same side if every partition has them in one group. */
-function combinedSides(partitions: readonly Sides[], names: readonly string[]): Sides {
-  const sides: string[][] = []
-  for (const name of names) {
-    const isTogether = (other: string): boolean =>
-      partitions.every((groups) => groups.some((group) => group.includes(name) && group.includes(other)))
-    const side = sides.find((others) => others.every(isTogether))
-    if (side === undefined) sides.push([name])
-    else side.push(name)
-  }
-  return sides.length > 1 ? sides : []
 }

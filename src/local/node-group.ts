@@ -30,7 +30,7 @@ interface GroupOptions extends Pick<LaunchSettings, 'dashboard' | 'temporaryFold
 export class NodeGroup {
   readonly nodes: readonly LocalNode[]
   readonly places: readonly Place[]
-  /** Every node is on exactly one side. Empty without a partition. */
+  /** Every node is on exactly one side, and so may be members that the group has not started. Empty without a partition. */
   sides: Sides = []
   readonly #isTemporary: boolean
   #isNew: boolean
@@ -78,9 +78,10 @@ export class NodeGroup {
     return Promise.all(nodes.map(async (node) => ({ node, report: await node.report(REPORT_WAIT_MS) })))
   }
 
-  /** The nodes on other sides than this one. */
+  /** The members on other sides than this one. */
   beyondCut(name: string): readonly string[] {
-    return this.names.filter((other) => this.sides.some((side) => side.includes(name) && !side.includes(other)))
+    const members = [...new Set([...this.names, ...this.sides.flat()])]
+    return members.filter((other) => this.sides.some((side) => side.includes(name) && !side.includes(other)))
   }
 
   /** The running nodes on the side of this one, including itself. */

@@ -9,11 +9,8 @@ import { fileURLToPath } from 'node:url'
 import { invalidArgument } from '../core/errors.ts'
 import { flagName } from '../node/setting-names.ts'
 import { ownPackage } from '../platform/program-version.ts'
-import { LAUNCH_VARIABLE, type LaunchSettings, type NodeOrder } from './launch-settings.ts'
+import { FOREIGN_VARIABLE, LAUNCH_VARIABLE, type LaunchSettings, type NodeOrder } from './launch-settings.ts'
 import type { Place } from './place.ts'
-
-/** The user has set these for other nodes and clients, or for a terminal. A name may follow a byte order mark. */
-const FOREIGN_VARIABLE = /(^|\s)HEARSAY_|^FORCE_COLOR$/i
 
 /** The file of the `hearsay` command. */
 export function commandPath(): string {
@@ -29,7 +26,7 @@ export function spawnNode({ options, logFile }: Place, settings: LaunchSettings)
     [value ?? []].flat().map((item) => `--${flagName(name)}=${item}`),
   )
   const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !FOREIGN_VARIABLE.test(name)))
-  const env = { ...inherited, ...(secret && { HEARSAY_SECRET: secret }), [LAUNCH_VARIABLE]: JSON.stringify(settings) }
+  const env = { ...inherited, [LAUNCH_VARIABLE]: JSON.stringify({ ...settings, secret }) }
   const log = openSync(logFile, 'a')
   try {
     return spawn(process.execPath, [commandPath(), 'serve', ...words], {
@@ -46,10 +43,12 @@ export function spawnNode({ options, logFile }: Place, settings: LaunchSettings)
 }
 
 /**
- * Requests a clean shutdown of such a child. On Windows, where SIGTERM kills immediately, the request is sent over IPC.
+ * Requests a clean shutdown of such a child. The request is sent over IPC on Windows, where SIGTERM kills immediately,
+ * and under Deno, whose `kill` also closes that channel, so that the child would take itself for an orphan.
  */
 export function askToStop(child: ChildProcess): void {
-  if (process.platform === 'win32' && child.connected) child.send({ kind: 'stop' } satisfies NodeOrder)
+  const isSignalUnsafe = process.platform === 'win32' || process.versions.deno !== undefined
+  if (isSignalUnsafe && child.connected) child.send({ kind: 'stop' } satisfies NodeOrder)
   else child.kill('SIGTERM')
 }
 

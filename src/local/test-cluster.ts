@@ -51,8 +51,8 @@ export interface TestCluster {
   /** Resolves after `ms` milliseconds of the cluster's time. */
   sleep(ms: number): Promise<void>
   /**
-   * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count. Rejects
-   * with an `ERR_TIMEOUT` that says which nodes differ.
+   * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count, but
+   * members that you have added to a local cluster do. Rejects with an `ERR_TIMEOUT` that says which nodes differ.
    */
   converged(options?: ConvergedOptions): Promise<void>
 }
@@ -82,9 +82,15 @@ export function warnOfNoEffect(call: string, name: string, state: 'paused' | 'do
   warnOnce(`${name} is ${state}, so ${call} has no effect: call ${state === 'paused' ? 'resume' : 'start'}`)
 }
 
-/** `partition(['n3'])` reads as if the other nodes stayed together, as they do after `hearsay local partition n3`. */
+/**
+ * `partition(['n3'])` reads as if the other nodes stayed together, as they do after `hearsay local partition n3`, and
+ * `partition(['n1', 'n2', 'n3'])` as if it separated those nodes.
+ */
 export function warnOfSingleGroup(groups: readonly (readonly string[])[], names: readonly string[]): void {
   const others = names.filter((name) => !groups.flat().includes(name))
+  const sideCount = groups.filter((group) => group.length > 0).length + others.length
+  if (sideCount < 2)
+    warnOnce("this partition cuts no link: pass a group for each side, as in partition(['n1', 'n2'], ['n3'])")
   const splitsOthers = groups.length === 1 && others.length > 1
   if (splitsOthers)
     warnOnce(`partition with one group also separates ${listWords(others)} from each other: pass a group for each side`)

@@ -61,6 +61,9 @@ it('adds partitions up, keeps them across restarts and pauses, and names the nod
 it('passes options on, and ignores variables and fake timers', async () => {
   const secret = (await run(['secret'])).stdout.trim()
   vi.stubEnv('HEARSAY_CLUSTER', 'production')
+  // Like dotenv, this module sets variables again in each node.
+  const preload = "Object.assign(process.env, { HEARSAY_CLUSTER: 'production', HEARSAY_SECRET: 'none' })"
+  vi.stubEnv('NODE_OPTIONS', `--import data:text/javascript,${encodeURIComponent(preload)}`)
   vi.useFakeTimers()
   atEnd(() => vi.useRealTimers().unstubAllEnvs())
   const cluster = await startProcesses({ nodes: 2, secret, resp: true, perNode: { n2: { zone: 'west' } } })

@@ -44,13 +44,18 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
     expect(program.stdout.text).toBe('get greeting\nhello\n')
   })
 
-  it('a local cluster pauses its nodes, and takes actions from a shell', async () => {
+  it('a local cluster pauses and stops its nodes, ignores `.env`, and takes actions from a shell', async () => {
     const folder = projectFolder(`
       const { startCluster } = ${importOf('local')}
       const cluster = await startCluster({ nodes: 1 })
       await cluster.pause('n1')
       await cluster.resume('n1')
+      await cluster.connect().put('mode', 'day')
+      await cluster.stop('n1')
+      await cluster.start('n1')
+      if (!(await cluster.connect().has('mode'))) throw new Error('the data is gone')
       await cluster.close()`)
+    writeFileSync(join(folder, '.env'), 'HEARSAY_CLUSTER=production\n')
     expect(await startUnder(runtime, ['--allow-all'], ['app.mjs'], folder).ended).toMatchObject({ code: 0 })
     const action = [...(runtime === 'deno' ? ['deno', 'run', '--allow-all'] : ['bun']), PROGRAM, 'local', 'heal']
     await startUnder(
