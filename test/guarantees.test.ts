@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { EXEMPTIONS } from '../sim/oracle/exemptions.ts'
+import { GUARANTEED } from '../sim/program/user-verdicts.ts'
 import { rules } from '../sim/run/run.ts'
 import { named } from './readme-setup.ts'
 import { anchorOf, DocPage, ROOT } from './support/doc-page.ts'
@@ -36,6 +37,10 @@ describe('the page of guarantees', () => {
   it.each(GUARANTEES)('names invariants for $heading that the table of checks has too', ({ heading, invariants }) => {
     expect(invariants).not.toEqual([])
     expect(checksOf(rowsOf(heading))).toEqual(expect.arrayContaining([...invariants]))
+  })
+
+  it("names exactly the invariants that can fail the run of a user's program", () => {
+    expect(GUARANTEED).toEqual(new Set(GUARANTEES.flatMap(({ invariants }) => invariants)))
   })
 
   it('states the assumptions that the page on broken assumptions explains', () => {

@@ -18,6 +18,8 @@ export interface Recording {
   readonly finalChecksMs: number | undefined
   readonly endedMs: number
   readonly violation: RecordedViolation | undefined
+  /** Why the run has tested less than its program asked for. */
+  readonly warnings?: readonly string[]
   /** Sorted by `atMs`. */
   readonly events: readonly RecordedEvent[]
   /** These three lists are in order of time. */
@@ -54,6 +56,8 @@ export interface ConcurrentWrite {
   readonly isDelete: boolean
   /** Undefined for a delete, and for a value that was replaced before any reader could see it. */
   readonly value: string | undefined
+  /** Where a long value differs from that of the other write, if their beginnings are equal. */
+  readonly difference?: string | undefined
 }
 
 export interface RecordedViolation extends Broken {
@@ -91,6 +95,8 @@ export type RecordedEvent =
       readonly label: string
       readonly words: string
       readonly nodes: readonly string[]
+      /** The calls of a program that were under way while it lasted, in words. Missing in a run without such calls. */
+      readonly met?: string
     }
   /** A client wrote this entry at `node`. */
   | RecordedChange<'write'>

@@ -17,11 +17,15 @@ export interface RegisterCall {
   readonly writes: string | undefined
 }
 
-export function isLinearizable(history: readonly RegisterCall[]): boolean {
+/** Also returns true if it has found no answer after `statesMax` states. */
+export function isLinearizable(
+  history: readonly RegisterCall[],
+  statesMax: number = Number.POSITIVE_INFINITY,
+): boolean {
   const visited = new Set<string>()
   const search = (open: readonly RegisterCall[], done: bigint, value: string): boolean => {
     const firstEnd = Math.min(...open.map(({ end }) => end ?? Number.POSITIVE_INFINITY))
-    if (firstEnd === Number.POSITIVE_INFINITY) return true
+    if (firstEnd === Number.POSITIVE_INFINITY || visited.size >= statesMax) return true
     if (visited.has(`${done} ${value}`)) return false
     visited.add(`${done} ${value}`)
     const possible = open.filter((call) => call.begin < firstEnd && call.fits(value))

@@ -10,7 +10,8 @@ import type { TestCluster } from '../../src/local/test-cluster.ts'
  *
  * Faults begin and end immediately. With `likeLocal`, you can also await their effect: `heal`, `start`, `resume` and
  * the function that ends a partition wait until the running nodes serve and have their links again, for at most 30
- * seconds. `crash` and `stop` wait until the node's clients have seen their connections close, for at most 5 seconds.
+ * seconds, and then up to 10 seconds until the voters vote again. `crash` and `stop` wait until the node's clients have
+ * seen their connections close, for at most 5 seconds.
  */
 export interface Cluster {
   readonly seed: number

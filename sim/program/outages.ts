@@ -19,6 +19,10 @@ export class Outages {
     this.#say = say
   }
 
+  get isAnyInEffect(): boolean {
+    return this.#down.size > 0 || this.#paused.size > 0
+  }
+
   isDown(node: SimNode): boolean {
     return this.#down.has(node)
   }

@@ -27,6 +27,19 @@ export function areLinked({ nodes, network, plan }: Scene): boolean {
   })
 }
 
+/** Whether each voter votes, if it reaches all others. After a crash, it may need them to recover its promises. */
+export function haveVotersRecovered({ nodes, network }: Scene): boolean {
+  const running = nodes.filter(isRunning)
+  return [...serving(running)].every(({ node, replica }) => {
+    const { election } = replica.voting
+    const voters = election.seats.holders.map((holder) => holder.node)
+    const isReached = (voter: string): boolean =>
+      voter === node.name || (running.some(({ name }) => name === voter) && !network.isShut(node.name, voter))
+    const canRecover = voters.includes(node.name) && voters.every(isReached)
+    return !canRecover || election.votingIncarnation(node.clock.monoMs()) !== undefined
+  })
+}
+
 /** Prepares a new cluster as `startCluster` does: waits for its links, and lets it select automatic voters. */
 export async function setUp(scene: Scene, sleep: Sleep): Promise<void> {
   const { world, nodes } = scene

@@ -9,12 +9,32 @@ import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
 import { type RunWatch, Simulation } from '../run/simulation.ts'
 import { outsideTurn } from '../time/event-loop-turn.ts'
 import { setTripwire, wireDoors } from '../time/tripwire-error.ts'
+import type { Course } from './course.ts'
 import { Program } from './program.ts'
+import type { UserVerdicts } from './user-verdicts.ts'
+import { windDown } from './wind-down.ts'
 
 /** The program starts after this time, even if a fault still keeps some node from serving, simulated ms. */
 const READY_MS_MAX = 10_000
 
+/** Each call returns a function that undoes it. */
+interface Guard {
+  install(): () => void
+  arm(): () => void
+}
+
+const REAL_TIME_GUARD: Guard = { install: wireDoors, arm: setTripwire }
+const NO_GUARD: Guard = { install: () => () => {}, arm: () => () => {} }
+
 export type Workload = (cluster: Program) => Promise<void>
+
+/** How the program of a user differs from that of a scenario. */
+export interface UserRun {
+  /** The run ends with the program, and has no final checks. */
+  readonly isRehearsal: boolean
+  /** Without them, every invariant counts, and the program's callbacks must not use the machine's clock. */
+  readonly verdicts: UserVerdicts | undefined
+}
 
 interface ProgramRun {
   readonly result: RunResult
@@ -22,6 +42,7 @@ interface ProgramRun {
   readonly error: unknown
   /** The clients that the program has connected. */
   readonly clients: readonly string[]
+  readonly course: Course
 }
 
 /** Runs the program once. A `Violation` that it throws is the result of the run. */
@@ -30,10 +51,11 @@ export async function runProgram(
   workload: Workload,
   watch: RunWatch = {},
   limits?: SimLimits,
-  windDown?: (simulation: Simulation, program: Program) => Iterable<number>,
+  user?: UserRun,
 ): Promise<ProgramRun> {
-  const simulation = new Simulation(plan, watch, limits)
-  const program = new Program(simulation)
+  const verdicts = user?.verdicts
+  const simulation = new Simulation(plan, verdicts ? { ...watch, checkers: verdicts.checkers } : watch, limits)
+  const program = new Program(simulation, watch.recorder)
   let violation: Violation | undefined
   let error: unknown
   let done: Promise<void> = Promise.resolve()
@@ -45,18 +67,24 @@ export async function runProgram(
       },
     )
   }
-  const course = simulation.course(() => program.isBusy, windDown?.(simulation, program))
-  const unwire = wireDoors()
+  const course = simulation.course(() => program.isBusy, user && windDown(simulation, program))
+  const isOver = (): boolean => error !== undefined || (user?.isRehearsal === true && !program.isBusy)
+  // The callbacks of a user's program run within simulated events, and may log or read the date.
+  const guard = verdicts === undefined ? REAL_TIME_GUARD : NO_GUARD
+  const unwire = guard.install()
   try {
-    await drive(simulation, program, course, begin, () => error !== undefined, watch.progress).finally(unwire)
+    await drive(simulation, program, course, { begin, isOver, guard, progress: watch.progress }).finally(unwire)
     if (error === undefined) await done
     else throw error instanceof Violation ? error : new Violation(PROGRAM_ENDS, wordsOf(error))
   } catch (thrown) {
     violation = asViolation(thrown)
     if (violation.id === PROGRAM_ENDS.id && error === undefined)
       violation = new Violation(PROGRAM_ENDS, program.whyItRuns(plan.lengthMs / 1_000))
+    if (error === undefined && verdicts?.excuses(violation)) violation = undefined
   }
-  return { result: resultOf(plan, simulation, violation), error, clients: program.clients }
+  // The latest sample can be a second old. After a violation in the middle of a step, the nodes cannot be read.
+  if (violation?.id === PROGRAM_ENDS.id) watch.recorder?.state(simulation.nodes)
+  return { result: resultOf(plan, simulation, violation), error, clients: program.clients, course: program.course }
 }
 
 /** An error before the first `await` of the program counts as a rejection, too. */
@@ -64,14 +92,19 @@ async function start(workload: Workload, program: Program): Promise<void> {
   await workload(program)
 }
 
+interface Driving {
+  begin(): void
+  isOver(): boolean
+  readonly guard: Guard
+  readonly progress: RunWatch['progress']
+}
+
 /** Starts the program once all nodes serve, or after `READY_MS_MAX`. Then alternates between simulation and program. */
 async function drive(
   simulation: Simulation,
   program: Program,
   course: Iterable<number>,
-  begin: () => void,
-  hasFailed: () => boolean,
-  progress: RunWatch['progress'],
+  { begin, isOver, guard, progress }: Driving,
 ): Promise<void> {
   const { world, nodes } = simulation
   let hasBegun = false
@@ -80,7 +113,7 @@ async function drive(
   for (const untilMs of course) {
     let isMore = true
     while (isMore) {
-      const disarm = setTripwire()
+      const disarm = guard.arm()
       try {
         isMore = false
         while (world.step(untilMs)) {
@@ -100,7 +133,7 @@ async function drive(
         begin()
       }
       await outsideTurn()
-      if (hasFailed()) return
+      if (isOver()) return
     }
     world.run(untilMs)
     progress?.(untilMs)

@@ -90,7 +90,8 @@ h1 { font-size: 21px; font-weight: 650; letter-spacing: -0.01em; display: flex; 
 .verdict.broken { color: var(--broken); background: var(--broken-ground); }
 .verdict.held { color: var(--held); background: var(--held-ground); }
 .finding { max-width: 92ch; margin-top: 4px; overflow-wrap: anywhere; white-space: pre-line; }
-.finding b { font-weight: 600; }
+.warning { max-width: 92ch; margin-top: 4px; }
+.finding b, .warning b { font-weight: 600; }
 .finding details > summary { padding: 0; border: 0; }
 .beside { display: flex; flex-direction: column; align-items: flex-end; gap: 8px; min-width: 0; }
 .facts { color: var(--soft); font-size: 13px; text-align: right; }

@@ -3,10 +3,9 @@
  * still, and lets a soak test handle signals between two seeds.
  */
 
-// Read at load time, since test runners replace it later.
-const macrotask = setImmediate
+import { setImmediate } from '../../src/platform/real-timers.ts'
 
 /** Resolves when no microtask is left. */
 export function outsideTurn(): Promise<void> {
-  return new Promise((resolve) => macrotask(resolve))
+  return new Promise((resolve) => setImmediate(resolve))
 }

@@ -1,7 +1,7 @@
 /** Messages whose earlier writes come late, or never. */
 
 import { expect, it } from 'vitest'
-import { simulate } from '../../sim/index.ts'
+import { simulateStrictly } from '../../sim/program/simulate.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
@@ -98,7 +98,7 @@ it('drops messages that would have to wait when the queue is full, but delivers 
 })
 
 it("a message waits for a third node's write although the clock of its publisher is far ahead", async () => {
-  const { error } = await simulate({
+  const { error } = await simulateStrictly({
     seconds: 10,
     faults: [{ kind: 'clockJump', atMs: 4_000, forMs: 5_000, node: 'n2', offMs: 3_600_000, isBelieved: true }],
     async workload(cluster) {

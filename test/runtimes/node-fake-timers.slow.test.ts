@@ -1,6 +1,7 @@
 /** Nodes and clients keep working if the test of an application has installed fake timers before it imports hearsay. */
 
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { spawnProgram } from '../support/programs.ts'
 import { applicationFolder, importOf, ROOT } from './programs.ts'
@@ -63,4 +64,15 @@ it('with a frozen `process.nextTick`, as under Jest', async () => {
     const { createNode } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/hearsay.cjs'))})
     const { connect } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/client.cjs'))})`
   expect(await outputOf(sandbox + SCENARIO)).toBe('done\n')
+})
+
+it.each([
+  ['a fake', 'globalThis.setImmediate = Object.assign(() => {}, { clock: {} })'],
+  ['no', 'delete globalThis.setImmediate'],
+])('simulate runs with %s global `setImmediate`, as under Jest and its jsdom', async (_, fakes) => {
+  const simulation = `
+    const { simulate } = await import(${JSON.stringify(pathToFileURL(join(ROOT, 'dist/sim/index.js')))})
+    const workload = (cluster) => cluster.connect().put('a', 1)
+    console.log((await simulate({ nodes: 1, seconds: 0, workload })).ok)`
+  expect(await outputOf(fakes + simulation)).toBe('true\n')
 })

@@ -5,7 +5,6 @@ import { REAL_LIMITS } from '../../sim/cluster/sim-limits.ts'
 import { addNode, killNode } from '../../sim/index.ts'
 import type { Plan } from '../../sim/plan/plan.ts'
 import { runProgram, type Workload } from '../../sim/program/run-program.ts'
-import { windDown } from '../../sim/program/wind-down.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 
 type Cluster = Parameters<Workload>[0]
@@ -17,7 +16,7 @@ async function tell(options: Pick<Plan, 'nodes'> & Partial<Plan>, story: Workloa
     await cluster.sleep(5_000)
     await story(cluster)
   }
-  const { result } = await runProgram(plan, workload, {}, REAL_LIMITS, windDown)
+  const { result } = await runProgram(plan, workload, {}, REAL_LIMITS, { isRehearsal: false, verdicts: undefined })
   expect(result.violation?.message).toBeUndefined()
 }
 

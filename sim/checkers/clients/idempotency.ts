@@ -20,10 +20,11 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
-import type { Checker, Scene } from '../../oracle/checker.ts'
+import { type Checker, isMergedByUser, type Scene } from '../../oracle/checker.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
 
-export function idempotency({ ledger }: Scene): Checker {
+export function idempotency(scene: Scene): Checker {
+  const { ledger } = scene
   /** Idempotency key → its writes. Nodes that had not yet seen each other's write may each have written the request. */
   const written = new Map<string, Version[]>()
   /** Process → what its readers see of each key. */
@@ -72,7 +73,9 @@ export function idempotency({ ledger }: Scene): Checker {
         const former = versions.find((version) => host.replica.coverage.versionVector.covers(version))
         if (former !== undefined)
           throw new Violation(checker, `${name} writes ${last.key} again, although it has seen ${show(former)}`)
-        const broken = changes.find((change) => !isConditionMet(change, found.get(change.key), host.replica, ledger))
+        // The version of a merged value is not that of the key's latest event.
+        const plain = changes.filter((change) => !isMergedByUser(scene, change.key))
+        const broken = plain.find((change) => !isConditionMet(change, found.get(change.key), host.replica, ledger))
         if (broken !== undefined || effects.some((effect) => effect.kind === 'refuse' && effect.op === op))
           throw new Violation(checker, `${name} writes ${last.key}, although a condition does not hold`)
         // A removal has the version of the value that it removes, so covering that version does not imply having it.

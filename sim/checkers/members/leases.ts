@@ -9,6 +9,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { SavedStates } from './saved-states.ts'
 
 /** The manual allows each clock to run this much too fast or too slow. */
 const DRIFT_MAX = 0.047
@@ -59,6 +60,7 @@ export class Leases extends SceneChecker implements Checker {
   readonly #grants: Grant[] = []
   /** By the name of the lease. */
   readonly #saves = new Map<string, Save[]>()
+  readonly #userStates = new SavedStates<Grant>()
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const { nowMs } = this.scene.world
@@ -66,6 +68,9 @@ export class Leases extends SceneChecker implements Checker {
     if (input.kind === 'compete') {
       const { name, leaseMs } = input
       this.#candidates.set(keyOf(input.op), { name, leaseMs, begunMs: nowMs, saving: undefined, savingSinceMs: 0 })
+    } else if (input.kind === 'saveLease' && this.scene.hasUserProgram) {
+      const grant = this.#grantOf(node, input.op)
+      if (grant !== undefined) this.#userStates.saving(grant, input.value)
     } else if (input.kind === 'saveLease') {
       const candidate = this.#candidates.get(keyOf(input.op))
       if (candidate !== undefined) {
@@ -93,6 +98,8 @@ export class Leases extends SceneChecker implements Checker {
     else if (grant === undefined) return
     else if (event.kind === 'lost') grant.isOver = true
     else if (event.kind === 'renewed') this.#renewed(grant, event.deadlineMs)
+    else if (event.kind === 'saved' && this.scene.hasUserProgram)
+      this.#userStates.saved(grant, event.value, this.scene.world.nowMs)
     else if (event.kind === 'saved') this.#saved(grant, candidate)
   }
 
@@ -114,7 +121,7 @@ export class Leases extends SceneChecker implements Checker {
       overlaps: new Set(),
     }
     for (const other of this.#grants) if (other.name === name) this.#compare(grant, other)
-    this.#checkState(grant, countIn(event.state))
+    this.#checkState(grant, event.state)
     this.#grants.push(grant)
   }
 
@@ -146,11 +153,14 @@ export class Leases extends SceneChecker implements Checker {
     return true
   }
 
-  #checkState(grant: Grant, count: number): void {
+  #checkState(grant: Grant, state: Uint8Array | undefined): void {
     const { name, node, begunMs, token, overlaps } = grant
-    const isBefore = (save: Save): boolean =>
-      save.atMs < begunMs || (save.grant.token < token && !overlaps.has(save.grant))
-    const missed = this.#saves.get(name)?.find((save) => isBefore(save) && save.count > count)
+    const isBefore = (holder: Grant, savedMs: number): boolean =>
+      savedMs < begunMs || (holder.token < token && !overlaps.has(holder))
+    const fault = this.#userStates.faultOf(name, state, isBefore)
+    if (fault !== undefined) throw this.broken(`${node.name} ${fault}`)
+    const count = countIn(state)
+    const missed = this.#saves.get(name)?.find((save) => isBefore(save.grant, save.atMs) && save.count > count)
     if (missed !== undefined)
       throw this.broken(
         `${node.name} finds ${count} in ${name}, and ${missed.grant.node.name} had saved ${missed.count}`,

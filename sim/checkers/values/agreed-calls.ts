@@ -11,13 +11,16 @@ import type { ElectionChange } from '../../../src/core/protocol/election-message
 import type { AgreeInput, Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { isLinearizable } from '../../oracle/linearizability.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 import { AgreedHistory, type Call, type CallEnd, textOf } from './agreed-history.ts'
+import { AgreedKeys } from './agreed-keys.ts'
 import { WriteBacks } from './write-backs.ts'
+
+/** Many concurrent calls have too many orders to try. A user's program then gets the benefit of the doubt. */
+const USER_STATES_MAX = 20_000
 
 /** An agreed call in progress, and the clocks of its node when it began, in Unix ms. */
 interface OpenCall {
@@ -35,7 +38,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     inputs: ['agree', 'write', 'agreement', 'nameVoters'],
     effects: ['agreed', 'refuse', 'election', 'agreement'],
   }
-  readonly #byKey = new Map<string, Call[]>()
+  readonly #keys = new AgreedKeys(this.scene)
   /** Keyed by process and operation number. */
   readonly #open = new Map<string, OpenCall>()
   readonly #writeBacks = new WriteBacks(this.scene)
@@ -66,12 +69,13 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   finish(): void {
-    for (const [key, calls] of this.#byKey) {
+    const statesMax = this.scene.hasUserProgram ? USER_STATES_MAX : Number.POSITIVE_INFINITY
+    for (const [key, calls] of this.#keys.entries()) {
       for (const call of calls) this.#checkLifetime(key, call)
       const history = new AgreedHistory(key, calls, this.scene.ledger)
-      if (isLinearizable(history.registerCalls('trueTime'))) continue
+      if (isLinearizable(history.registerCalls('trueTime'), statesMax)) continue
       const byFastestClock = history.registerCalls('fastestClock')
-      if (this.isExempt('agreedExpiryByFastestClock', isLinearizable(byFastestClock))) continue
+      if (this.isExempt('agreedExpiryByFastestClock', isLinearizable(byFastestClock, statesMax))) continue
       throw this.broken(`the calls of ${key} fit no order:\n  ${byFastestClock.map(({ words }) => words).join('\n  ')}`)
     }
   }
@@ -84,7 +88,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
       for (const message of effect.message.body.messages)
         for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
     } else if (effect.kind === 'append' && effect.record.kind === 'election') {
-      if (this.#byKey.size > 0 && takesSeat(effect.record.change)) this.#writeBacks.forgot(node.name, unixMsOf(node))
+      if (this.#keys.hasAny && takesSeat(effect.record.change)) this.#writeBacks.forgot(node.name, unixMsOf(node))
       this.#checkFirstVoters(node, effect.record.change)
     } else if (effect.kind === 'append' && effect.record.kind === 'write')
       for (const entry of effect.record.entries) this.#checkWriteBack(node, entry)
@@ -94,27 +98,24 @@ export class AgreedCalls extends SceneChecker implements Checker {
     // In a batch all conditions must hold, and the last change determines the result.
     const ifVersion = changes.find((change) => change.ifVersion !== undefined)?.ifVersion
     const last = changes.at(-1)
-    const call = this.#begin(node, key, last && { ...last, ifVersion })
+    const call = this.#callOf(node, last && { ...last, ifVersion })
+    this.#keys.addAgreed(key, call)
     this.#open.set(idOf(node, op), { key, call, wallMs, hybridMs: hybridMsOf(node) })
   }
 
   #beginPlain(node: SimNode, changes: readonly Change[]): void {
-    for (const change of changes) {
-      const isAgreedKey = change.key.startsWith(AGREED_PREFIX) || this.#byKey.has(change.key)
-      if (isAgreedKey && change.kind !== 'touch') this.#begin(node, change.key, change)
-    }
+    for (const change of changes) this.#keys.addPlain({ ...this.#callOf(node, change), change })
   }
 
-  #begin({ name }: SimNode, key: string, change: Change | undefined): Call {
-    const call = { node: name, change, begin: ++this.#events, beginMs: this.scene.world.nowMs }
-    getOrInsert(this.#byKey, key, () => []).push(call)
-    return call
+  #callOf({ name }: SimNode, change: Change | undefined): Call {
+    return { node: name, change, begin: ++this.#events, beginMs: this.scene.world.nowMs }
   }
 
   #end(node: SimNode, op: number, outcome: CallEnd['outcome'], entry?: Entry): void {
     const open = this.#open.get(idOf(node, op))
     if (open === undefined) return
     this.#open.delete(idOf(node, op))
+    if (!this.#keys.isFollowed(open.key)) return
     open.call.end = {
       at: ++this.#events,
       atMs: this.scene.world.nowMs,
@@ -145,14 +146,15 @@ export class AgreedCalls extends SceneChecker implements Checker {
       throw this.broken(`${node} has written "${text}" to ${key}, but not with a ttl of ${change.ttlMs} ms`)
   }
 
-  /** Each call writes its value once, so every further version of it is a write-back. */
+  /** Each call of a plan writes a unique value once, so every further version of it is a write-back. */
   #checkWriteBack(node: SimNode, entry: WrittenEntry): void {
+    if (this.scene.hasUserProgram) return
     if (entry.kind !== 'live' || entry.renews !== undefined || !entry.key.startsWith(AGREED_PREFIX)) return
     const text = textOf(entry)
     const isFormer = (other: Entry): boolean => textOf(other) === text && !isSameWrite(other, entry)
     const former = this.scene.ledger.writesOf(entry.key).filter(isFormer)
     const versions = former.filter(({ renews }) => renews === undefined)
-    const writers = this.#byKey.get(entry.key)?.filter(({ change }) => textOf(change) === text) ?? []
+    const writers = this.#keys.callsOf(entry.key).filter(({ change }) => textOf(change) === text)
     if (versions.length < writers.length) return
     const finding = this.#writeBacks.findingOf(node, entry, former)
     if (finding !== undefined) throw this.broken(finding)
@@ -161,7 +163,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   /** A user's program can also get a second list by erasing all nodes that know the first. */
   #mayBeNamedApart(lists: readonly string[]): boolean {
     const isNamed = (list: string): boolean => this.#named.has(list.split(', ').sort().join(', '))
-    return this.#byKey.size === 0 && (lists.some(isNamed) || this.scene.hasUserProgram)
+    return !this.#keys.hasAny && (lists.some(isNamed) || this.scene.hasUserProgram)
   }
 
   #checkFirstVoters({ name, host }: SimNode, change: ElectionChange): void {

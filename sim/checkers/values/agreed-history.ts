@@ -43,6 +43,8 @@ export type ExpiryClock = 'trueTime' | 'fastestClock'
 
 /** Expiry times are whole milliseconds, rounded down. */
 const ROUNDING_MS = 1
+/** No byte reads as this character. */
+const EMPTY_VALUE = '∅'
 
 export class AgreedHistory {
   readonly #key: string
@@ -136,6 +138,8 @@ function registerCall(call: Call, words: string, fits: RegisterCall['fits'], wri
   return { words: `${times}, ${node}: ${words}`, begin, end: end?.at, fits, writes }
 }
 
+/** Different values have different texts, and an empty value differs from none. */
 export function textOf(write: Entry | Change | undefined): string {
-  return write !== undefined && 'value' in write ? Buffer.from(write.value ?? []).toString() : NO_VALUE
+  const value = write !== undefined && 'value' in write ? write.value : undefined
+  return value === undefined ? NO_VALUE : Buffer.from(value).toString('latin1') || EMPTY_VALUE
 }

@@ -1,7 +1,7 @@
 /** What holders and candidates of a lease learn after all nodes were down. */
 
 import { expect, it } from 'vitest'
-import { simulate } from '../../../sim/index.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 
 /** Each client draws its own pauses between dials. */
 const JOBS = ['a', 'b', 'c', 'd', 'e']
@@ -9,7 +9,7 @@ const JOBS = ['a', 'b', 'c', 'd', 'e']
 /** Why the leases of several clients have ended `afterMs` after all nodes were down for long, and the last one has started again. */
 async function endAfterRestart(nodes: number, isDiskless: boolean, afterMs: number): Promise<unknown[]> {
   let reasons: unknown[] = []
-  const { error } = await simulate({
+  const { error } = await simulateStrictly({
     seed: 1,
     nodes,
     isDiskless,
@@ -47,7 +47,7 @@ it('a lease outlasts the restart of a node with its data', async () => {
 })
 
 it('a candidate learns why restarted voters grant no lease, and what to do', async () => {
-  const { error } = await simulate({
+  const { error } = await simulateStrictly({
     seed: 1,
     likeLocal: true,
     seconds: 1,

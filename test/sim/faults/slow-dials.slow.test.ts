@@ -1,11 +1,11 @@
 /** Nodes replicate while their dials are still slow. */
 
 import { expect, it } from 'vitest'
-import { simulate } from '../../../sim/index.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 import { holds } from '../program/simulate-setup.ts'
 
 it('a shop with a round trip of 1.4 s and dials of 16 s links again, and stays linked', async () => {
-  const { error } = await simulate({
+  const { error } = await simulateStrictly({
     nodes: 2,
     seconds: 50,
     sites: [{ nodes: ['n2'], isUnreachable: true, dialOnly: true, delayMs: 700 }],

@@ -1,11 +1,12 @@
 /** Reads with `maxStaleness` keep working while pods are replaced, including on the pods that have just started. */
 
 import { expect, it } from 'vitest'
-import { addNode, simulate, stopNode } from '../../../sim/index.ts'
+import { addNode, stopNode } from '../../../sim/index.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 
 it('at least nine of ten reads succeed during a rolling deploy of twelve pods', async () => {
   const outcomes: boolean[] = []
-  const { error } = await simulate({
+  const { error } = await simulateStrictly({
     nodes: 12,
     isDiskless: true,
     seconds: 40,

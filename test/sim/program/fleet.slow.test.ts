@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { counterOf } from '../../../sim/oracle/exemptions.ts'
 import { addNode, killNode, stopNode } from '../../../sim/program/fleet.ts'
-import { simulate } from '../../../sim/program/simulate.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 import { Election } from '../../../src/core/election/election.ts'
 import { holds } from './simulate-setup.ts'
 
@@ -54,7 +54,7 @@ describe('a program with changing nodes', () => {
   it('fails if automatic voters stop cleanly without handing over their seats', async () => {
     const depart = vi.spyOn(Election.prototype, 'depart').mockImplementation(() => {})
     onTestFinished(() => depart.mockRestore())
-    const { violation } = await simulate({
+    const { violation } = await simulateStrictly({
       seconds: 1,
       async workload(cluster) {
         await cluster.connect().put('k', 'v', { agree: true })
@@ -71,7 +71,7 @@ describe('a program with changing nodes', () => {
   ])('excuses a missing hand-over %i ms after a partition has healed: %s', async (calmMs, isExcused) => {
     const depart = vi.spyOn(Election.prototype, 'depart').mockImplementation(() => {})
     onTestFinished(() => depart.mockRestore())
-    const { violation } = await simulate({
+    const { violation } = await simulateStrictly({
       seconds: 1,
       async workload(cluster) {
         await cluster.connect().put('k', 'v', { agree: true })
@@ -92,7 +92,7 @@ describe('a program with changing nodes', () => {
     ['pause', 40_000],
   ])('demands a hand-over despite a %s of %i ms between two stops', async (fault, faultMs) => {
     const run = () =>
-      simulate({
+      simulateStrictly({
         seconds: 1,
         async workload(cluster) {
           await cluster.connect().put('k', 'v', { agree: true })

@@ -5,12 +5,12 @@ import {
   type SimulatedCluster,
   type SimulateOptions,
   type SimulateResult,
-  simulate,
+  simulateStrictly,
 } from '../../../sim/program/simulate.ts'
 
-/** Runs the program and expects success. */
+/** Runs the program, and expects all invariants to hold. */
 export async function holds(options: SimulateOptions<SimulatedCluster>): Promise<SimulateResult> {
-  const result = await simulate(options)
+  const result = await simulateStrictly(options)
   expect(result.violation?.message).toBeUndefined()
   expect(result).toMatchObject({ ok: true, error: undefined })
   return result

@@ -1,13 +1,14 @@
 /** Programs in a chain of shops that can only dial out. */
 
 import { describe, expect, it } from 'vitest'
-import { type Cluster, type SimulateOptions, simulate } from '../../../sim/index.ts'
+import type { Cluster, SimulateOptions } from '../../../sim/index.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 
 const SHOPS = ['n2', 'n3', 'n4', 'n5']
 
 async function inChain(dialOnly: boolean, workload: SimulateOptions['workload'], seed = 1): Promise<void> {
   const sites = SHOPS.map((name) => ({ nodes: [name], isUnreachable: true, dialOnly, delayMs: 25 }))
-  const { error } = await simulate({ seed, nodes: 5, seconds: 30, sites, workload })
+  const { error } = await simulateStrictly({ seed, nodes: 5, seconds: 30, sites, workload })
   expect(error).toBeUndefined()
 }
 
@@ -170,6 +171,6 @@ it('shops behind slow lines take turns at a contended lock', async () => {
     }
     await Promise.all(shops.map(takeTurns))
   }
-  const { error } = await simulate({ seed: 1, nodes: 9, seconds: 10, sites, workload })
+  const { error } = await simulateStrictly({ seed: 1, nodes: 9, seconds: 10, sites, workload })
   expect(error).toBeUndefined()
 })

@@ -3,9 +3,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FailureDetection } from '../../../sim/checkers/members/failure-detection.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
-import { killNode, type SimulatedCluster, simulate } from '../../../sim/index.ts'
+import { killNode, type SimulatedCluster } from '../../../sim/index.ts'
 import { Network } from '../../../sim/network/network.ts'
 import { WipedVoters } from '../../../sim/oracle/wiped-voters.ts'
+import { simulateStrictly } from '../../../sim/program/simulate.ts'
 import { Simulation } from '../../../sim/run/simulation.ts'
 import { planWith } from '../../../sim/scenarios/scenario.ts'
 import { Effects } from '../../../src/core/state/effects.ts'
@@ -52,7 +53,7 @@ function dropMessages(kinds: readonly string[]): void {
 
 describe('after the only hub was removed', () => {
   async function brokenBy(fault: (cluster: SimulatedCluster) => Promise<unknown>): Promise<string | undefined> {
-    const { violation } = await simulate({
+    const { violation } = await simulateStrictly({
       seconds: 0,
       likeLocal: true,
       sites: [{ nodes: ['n2', 'n3'], isUnreachable: true }],
@@ -91,7 +92,7 @@ it.each([
   [false, ['n3']],
   [true, ['n2', 'n3']],
 ])('excuses (%s) that n1 hands nothing over to n2 while its links to %j stall', async (isExcused, peers) => {
-  const { violation } = await simulate({
+  const { violation } = await simulateStrictly({
     seconds: 0,
     async workload(cluster) {
       await cluster.sleep(16_000)

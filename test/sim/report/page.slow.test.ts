@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Chromium, findChromium } from '../../../scripts/support/chromium.ts'
-import { simulate } from '../../../sim/program/simulate.ts'
+import { simulate, simulateQuietly } from '../../../sim/program/simulate.ts'
 import { renderReport } from '../../../sim/report/page.ts'
 import { drawRecording, writeOnBothSides } from './sample-recording.ts'
 
@@ -241,6 +241,18 @@ describe.runIf(file !== undefined)('the report page', () => {
     const { report } = await simulate({ workload: () => Promise.reject(new Error('milk is missing')) })
     await open(report(), 1400)
     expect(await text('.finding')).toMatch(/Found: Error: milk is missing\s+Stack trace$/)
+  })
+
+  it('shows which call a fault has met, and a warning, within the width of a phone', async () => {
+    const { report } = await simulateQuietly({
+      seconds: 10,
+      faults: [{ kind: 'partition', atMs: 3_000, forMs: 60_000, parts: [['n1', 'n2'], ['n3']] }],
+      workload: (cluster) => cluster.sleep(3_000).then(async () => void (await cluster.connect('n1').put('seat', 1))),
+    })
+    await open(report(), 390)
+    expect(await text('#faults .met')).toBe('meets put seat (c1 at n1)')
+    expect(await text('.warning')).toContain('is cut short')
+    expect(await browser.evaluate('document.documentElement.scrollWidth')).toBe(390)
   })
 
   it('has logged no error', () => {

@@ -54,7 +54,8 @@ export class Board {
     const calls = run.events.filter(({ kind }) => kind === 'call').length
     // Many violations concern what a client has seen.
     this.lanes.withClients = run.clients.length > 0 && (hasFailed || calls <= FEW_CALLS)
-    this.momentMs = run.violation?.atMs ?? run.endedMs
+    // The final checks write and stop nodes without waiting for the others.
+    this.momentMs = run.violation?.atMs ?? run.finalChecksMs ?? run.endedMs
     const { keys } = this.outcome
     const onlyKey = keys.length === 1 ? keys.find((key) => !isHiddenKey(key)) : undefined
     this.highlight(run.violation?.key ?? onlyKey ?? '')

@@ -23,7 +23,14 @@ export function Findings({ board }: { readonly board: Board }): JSX.Element {
               <button type="button">{roughSeconds(fault.atMs)}</button>
             </td>
             <td>{fault.untilMs > fault.atMs ? roughSeconds(fault.untilMs - fault.atMs) : '–'}</td>
-            <td>{fault.label}</td>
+            <td>
+              {fault.label}
+              {fault.met !== undefined && (
+                <div class="hint met">
+                  meets <SafeText text={fault.met} />
+                </div>
+              )}
+            </td>
           </tr>
         )}
       </List>

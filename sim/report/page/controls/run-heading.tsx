@@ -9,7 +9,7 @@ import { passedVerdictOf } from '../board/verdict.ts'
 import { counted, inSeconds, roughSeconds } from '../board/words.ts'
 
 export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
-  const { seed, replay, nodes, clients, endedMs, violation } = run
+  const { seed, replay, nodes, clients, endedMs, violation, warnings = [] } = run
   const at = violation?.node === undefined ? '' : ` at ${violation.node}`
   return (
     <header>
@@ -28,6 +28,11 @@ export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
           )}
         </h1>
         {violation !== undefined && <Finding violation={violation} />}
+        {warnings.map((warning) => (
+          <p key={warning} class="warning">
+            <b>Warning:</b> {warning}
+          </p>
+        ))}
       </div>
       <div class="beside">
         <ReplayCommand command={replay} />

@@ -1,0 +1,75 @@
+/**
+ * Part of I32: collects the calls of each key that has agreed calls. The simulator's own workloads keep such keys below
+ * one prefix. A user's program may use any key in any way, so its keys are followed only up to the first call that
+ * the guarantee does not cover. That is sound, since every beginning of a linearizable history is linearizable.
+ */
+
+import type { Change } from '../../../src/core/model/write-request.ts'
+import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
+import type { Scene } from '../../oracle/checker.ts'
+import type { Call } from './agreed-history.ts'
+
+/** The search for an order needs a stack frame for each call. */
+const USER_CALLS_MAX = 500
+
+interface KeyCalls {
+  readonly calls: Call[]
+  hasAgreedCall: boolean
+  isFollowed: boolean
+}
+
+export class AgreedKeys {
+  readonly #scene: Scene
+  readonly #byKey = new Map<string, KeyCalls>()
+  #hasAny = false
+
+  constructor(scene: Scene) {
+    this.#scene = scene
+  }
+
+  get hasAny(): boolean {
+    return this.#hasAny
+  }
+
+  *entries(): IterableIterator<readonly [key: string, calls: readonly Call[]]> {
+    for (const [key, { calls, hasAgreedCall }] of this.#byKey) if (hasAgreedCall) yield [key, calls]
+  }
+
+  callsOf(key: string): readonly Call[] {
+    return this.#byKey.get(key)?.calls ?? []
+  }
+
+  /** If not, the ends of its calls must not be recorded either, since they may depend on a later call. */
+  isFollowed(key: string): boolean {
+    return this.#byKey.get(key)?.isFollowed === true
+  }
+
+  addAgreed(key: string, call: Call): void {
+    this.#hasAny = true
+    this.#add(key, call).hasAgreedCall = true
+  }
+
+  addPlain(call: Call & { readonly change: Change }): void {
+    const { change } = call
+    if (this.#scene.hasUserProgram) {
+      // Plain writes may prepare a key, but the manual forbids them once it has agreed calls.
+      const ofKey = this.#byKey.get(change.key)
+      if (ofKey?.hasAgreedCall === true) ofKey.isFollowed = false
+      // Only its own node checks the condition of a plain write.
+      this.#add(change.key, { ...call, change: { ...change, ifVersion: undefined } })
+      return
+    }
+    const isAgreedKey = change.key.startsWith(AGREED_PREFIX) || this.#byKey.has(change.key)
+    if (isAgreedKey && change.kind !== 'touch') this.addAgreed(change.key, call)
+  }
+
+  #add(key: string, call: Call): KeyCalls {
+    const ofKey = getOrInsert(this.#byKey, key, () => ({ calls: [], hasAgreedCall: false, isFollowed: true }))
+    const { kind = 'read' } = call.change ?? {}
+    const fitsRegister = ['read', 'put', 'delete'].includes(kind) && ofKey.calls.length < USER_CALLS_MAX
+    if (this.#scene.hasUserProgram && !fitsRegister) ofKey.isFollowed = false
+    if (ofKey.isFollowed) ofKey.calls.push(call)
+    return ofKey
+  }
+}

@@ -1,0 +1,64 @@
+/** What a program has done when, and whether it has continued after its workload had returned. */
+
+import type { World } from '../time/world.ts'
+import type { ProgramCall } from './program-calls.ts'
+
+export class Course {
+  readonly calls: ProgramCall[] = []
+  /** When the workload was called, after any set-up. */
+  beganMs = 0
+  readonly #world: World
+  #end: End | undefined
+  #hasLateControl = false
+  #hasUnfinishedSleep = false
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** Undefined while the workload runs, and if it has failed. */
+  get returnedMs(): number | undefined {
+    return this.#end?.atMs
+  }
+
+  /**
+   * Whether the workload has left a story behind. A loop that keeps writing beside a finished story is none, and neither
+   * is a lease or a watch.
+   */
+  get isAbandoned(): boolean {
+    const end = this.#end
+    if (end === undefined) return false
+    const isLate = ({ isStanding, endedMs = Number.POSITIVE_INFINITY }: ProgramCall): boolean =>
+      !isStanding && endedMs > end.atMs
+    const hasContinued = this.#hasUnfinishedSleep || this.calls.some(isLate)
+    const wasInTheMiddle = end.hadFaults || !end.hadAwaited
+    return this.#hasLateControl || (wasInTheMiddle && hasContinued)
+  }
+
+  begin(): void {
+    this.beganMs = this.#world.nowMs
+  }
+
+  /** `hadFaults`: whether faults of the program were still in effect. */
+  returned(hadFaults: boolean): void {
+    const atMs = this.#world.nowMs
+    this.#end = { atMs, hadFaults, hadAwaited: atMs > this.beganMs }
+  }
+
+  /** The simulator has stopped waiting for a sleep that nothing has awaited. */
+  noteUnfinishedSleep(): void {
+    this.#hasUnfinishedSleep = true
+  }
+
+  /** The program causes or ends a fault, or waits for convergence. */
+  noteControl(): void {
+    this.#hasLateControl ||= this.#end !== undefined
+  }
+}
+
+interface End {
+  readonly atMs: number
+  readonly hadFaults: boolean
+  /** Whether the workload has waited for anything that takes time. */
+  readonly hadAwaited: boolean
+}

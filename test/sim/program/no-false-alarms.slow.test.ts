@@ -1,0 +1,102 @@
+/** The run of a user's program fails only for a broken guarantee, and still does fail for one. */
+
+import { afterEach, expect, it, vi } from 'vitest'
+import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
+import { type SimulatedCluster, type SimulateOptions, simulate } from '../../../sim/index.ts'
+import { simulateQuietly, simulateStrictly } from '../../../sim/program/simulate.ts'
+import { Effects } from '../../../src/core/state/effects.ts'
+import { depth } from '../../support/depth.ts'
+import { randomProgram } from './random-programs.ts'
+
+type Options = SimulateOptions<SimulatedCluster>
+
+const agree = true
+const SHORT = { seconds: 0, likeLocal: true }
+
+afterEach(() => vi.restoreAllMocks())
+
+it.each(Array.from({ length: depth(12, 300) }, (_, at) => at + 1))('accepts the random program %i', async (seed) => {
+  expect((await simulateQuietly(randomProgram(seed))).violation?.message).toBeUndefined()
+})
+
+async function updateFixture(cluster: SimulatedCluster): Promise<void> {
+  const kv = cluster.connect<number>('n1')
+  await kv.put('stock', 5, { ack: 'all' })
+  expect(await kv.update('stock', (left = 0) => left - 1)).toBe(4)
+}
+
+async function saveFallingNumbers(cluster: SimulatedCluster): Promise<void> {
+  const lease = await cluster.connect('n1').acquire('jobs')
+  for (const left of [3, 3, 2]) await lease.save(left)
+  await lease.release()
+  await cluster.connect('n2').acquire('jobs')
+}
+
+const PROGRAMS: Record<string, Options> = {
+  'updates a plain fixture': { workload: updateFixture },
+  'saves falling numbers in a lease': { workload: saveFallingNumbers },
+  'reads the date in a callback': {
+    workload: async (cluster) => void (await cluster.connect('n1', { onStatus: () => Date.now() }).put('a', 1)),
+  },
+  'replaces a counter under a condition': {
+    nodes: 1,
+    async workload(cluster) {
+      const kv = cluster.connect()
+      await kv.counter('visits').add()
+      await kv.put('visits', 0, { ifVersion: (await kv.getEntry('visits'))?.version })
+      await kv.counter('visits').add()
+    },
+  },
+  'makes many concurrent agreed puts, and a long series': {
+    async workload(cluster) {
+      const clients = cluster.nodes.map((node) => cluster.connect(node))
+      await Promise.all(Array.from({ length: 60 }, (_, at) => clients[at % 3]?.put('k', at, { agree })))
+      for (let at = 0; at < depth(600, 6_000); at++) await clients[0]?.get('k', { agree })
+    },
+  },
+  'restarts all nodes without their disks': {
+    nodes: 1,
+    isDiskless: true,
+    async workload(cluster) {
+      await cluster.connect().put('k', 1, { agree })
+      await cluster.crash('n1')
+      await cluster.start('n1')
+      expect(await cluster.connect().get('k', { agree })).toBeUndefined()
+    },
+  },
+}
+
+it.each(Object.entries(PROGRAMS))('accepts a program that %s', async (_, options) => {
+  expect((await simulate({ ...SHORT, ...options })).violation?.message).toBeUndefined()
+})
+
+it('still checks the agreed calls of a key with a fixture', async () => {
+  const { registerCalls } = AgreedHistory.prototype
+  // Without the fixture, the update has read a value that nobody wrote.
+  vi.spyOn(AgreedHistory.prototype, 'registerCalls').mockImplementation(function (this: AgreedHistory, clock) {
+    return registerCalls.call(this, clock).slice(1)
+  })
+  expect((await simulate({ ...SHORT, workload: updateFixture })).violation?.id).toBe('I32')
+})
+
+it('still checks that a holder finds the last saved state', async () => {
+  const { add } = Effects.prototype
+  vi.spyOn(Effects.prototype, 'add').mockImplementation(function (this: Effects, effect) {
+    const isHandOver = effect.kind === 'lease' && effect.event.kind === 'held' && effect.event.state !== undefined
+    add.call(this, isHandOver ? { ...effect, event: { ...effect.event, state: Buffer.from('3') } } : effect)
+  })
+  expect((await simulate({ ...SHORT, workload: saveFallingNumbers })).violation?.id).toBe('I28')
+})
+
+it("notes an invariant that is no guarantee in the trace, but fails hearsay's own tests for it", async () => {
+  const { send } = Effects.prototype
+  // Each heartbeat is sent three times.
+  vi.spyOn(Effects.prototype, 'send').mockImplementation(function (this: Effects, ...message) {
+    for (let copy = 0; copy < (message[1].kind === 'gossip' ? 3 : 1); copy++) send.apply(this, message)
+  })
+  const options = { seed: 3, seconds: 0, workload: async () => {} }
+  const lenient = await simulate(options)
+  expect(lenient.ok).toBe(true)
+  expect(lenient.trace()).toContain('I14 is no longer checked')
+  expect((await simulateStrictly(options)).violation?.id).toBe('I14')
+})
