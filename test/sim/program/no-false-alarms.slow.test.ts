@@ -42,9 +42,18 @@ const PROGRAMS: Record<string, Options> = {
     nodes: 1,
     async workload(cluster) {
       const kv = cluster.connect()
-      await kv.counter('visits').add()
-      await kv.put('visits', 0, { ifVersion: (await kv.getEntry('visits'))?.version })
-      await kv.counter('visits').add()
+      await kv.counter('agreed/visits').add()
+      await kv.put('agreed/visits', 0, { ifVersion: (await kv.getEntry('agreed/visits'))?.version })
+      await kv.counter('agreed/visits').add()
+    },
+  },
+  'increments a key while the other side puts it with a ttl': {
+    async workload(cluster) {
+      await cluster.partition(['n1', 'n2'], ['n3'])
+      await cluster.connect('n3').counter('calls').add()
+      await cluster.sleep(100)
+      await cluster.connect('n1').put('calls', 0, { ttl: 1_000 })
+      await cluster.sleep(2_000)
     },
   },
   'makes many concurrent agreed puts, and a long series': {
