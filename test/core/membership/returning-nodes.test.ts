@@ -1,6 +1,6 @@
 /** A node that returns from a partition without changes of its own changes nothing on the others. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster } from '../clusters.ts'
@@ -138,6 +138,49 @@ describe('the rule `missed`', () => {
     runApart(6, [c])
     expect(heldKeysOf(c)).toEqual([])
     expect(warningsOf(c)).toEqual([])
+  })
+
+  describe('examines spared entries only once', () => {
+    const SPARED = 300
+
+    /** The most rows that a node examines in one of a few heartbeats. */
+    function examinedAtMost(node: ReplicaBench, change: (round: number) => void): number {
+      const examine = vi.spyOn(node.replica.store, 'heldSinceAt')
+      const counts = Array.from({ length: 6 }, (_, round) => {
+        examine.mockClear()
+        change(round)
+        runApart(1, [node])
+        node.runBackgroundWork()
+        return examine.mock.calls.length
+      })
+      return Math.max(...counts.slice(2))
+    }
+
+    it('above the backlog budget, while a member of the minority is down', () => {
+      const options = { forgetAfterMs: 60_000, backlogBytesMax: 2_000, backlogKeepMs: 4_800 }
+      const [a, b, c, d, e] = cluster(['a', 'b', 'c', 'd', 'e'] as const, { replica: options })
+      a.writeAll(keysOf('session', SPARED).map((key) => put(key, 10, TTL_MS)))
+      runApart(3, [a, b, c, d, e])
+      for (const node of [d, e]) cut(node, a, b, c)
+      runApart(60, [d, e])
+      cut(d, e)
+      const write = (round: number): void => d.writeAll([put(`brief/${round}`, 10, 100)])
+      examinedAtMost(d, write)
+      expect(examinedAtMost(d, write)).toBeLessThan(SPARED)
+    })
+
+    it('in a deleted large value that gets new elements', () => {
+      const field = (element: string) =>
+        ({ kind: 'putElement', key: 'large', type: 'map', element, value: Uint8Array.of(0x31) }) as const
+      const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica })
+      a.writeAll(keysOf('field', SPARED).map(field))
+      runApart(3, [a, b, c])
+      cut(c, a, b)
+      runApart(FORGOTTEN, [c])
+      c.write('large')
+      for (let round = 0; round < 5; round++) examinedAtMost(c, () => {})
+      expect(examinedAtMost(c, (round) => c.writeAll([field(`new/${round}`)]))).toBeLessThan(SPARED)
+    })
   })
 
   it('does not apply to a majority', () => {
