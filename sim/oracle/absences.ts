@@ -114,12 +114,16 @@ export class Absences {
 
   /** Notes the forgotten members for which the node now has a majority of witnesses. `members` are those of its log. */
   review(node: string, members: Runs): void {
-    const { lost, contacts } = this.#experienceOf(node)
+    const experience = this.#experienceOf(node)
+    const { lost, contacts, lossCount } = experience
     for (const [name, run] of lost) if (members.has(name) || this.#isGone(run)) lost.delete(name)
-    if (lost.size === 0 || !this.#mayHaveMajority(node, members)) return
+    const isSettled = lost.size === 0 && lossCount === 0
+    if (isSettled || !this.#mayHaveMajority(node, members)) return
     const linked = [...contacts].filter(([, { receivedMs }]) => this.#nowMs - receivedMs < CONTACT_MS)
     const witnesses = [node, ...linked.map(([peer]) => peer)]
     for (const run of lost.values()) if (!this.#hasAnyHeard(witnesses, run)) this.#declareGone(run)
+    // A majority keeps nothing for the members that it has forgotten.
+    if ([...lost.values()].every((run) => this.#isGone(run))) experience.lossCount = 0
   }
 
   /** The absences of the members that the node has forgotten, by name. Those that it lacks are `away`. */
