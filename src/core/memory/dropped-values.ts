@@ -13,7 +13,7 @@ import { nameOf } from '../model/origin.ts'
 const LOGGED_EVERY_MS = 10 * 60_000
 const WARNING =
   'Memory is short, so this node has dropped expired values that members out of its reach may have renewed. When they meet ' +
-  'again, these values end on all nodes. If this node is the one that is cut off, restart it with an empty data folder, which ' +
+  'again, these values end on all nodes. Only if they are still running, restart this node with an empty data folder, which ' +
   'loses its own recent writes. To prevent this, leave more memory free'
 
 export class DroppedValues {
