@@ -164,7 +164,7 @@ describe('the rule `missed`', () => {
       for (const node of [d, e]) cut(node, a, b, c)
       runApart(60, [d, e])
       cut(d, e)
-      const write = (round: number): void => d.writeAll([put(`brief/${round}`, 10, 100)])
+      const write = (round: number) => d.writeAll([put(`brief/${round}`, 10, 100)])
       examinedAtMost(d, write)
       expect(examinedAtMost(d, write)).toBeLessThan(SPARED)
     })
