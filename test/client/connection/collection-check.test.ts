@@ -23,8 +23,8 @@ function asOlderNode(frame: Uint8Array): Uint8Array {
 
 it.each([
   ['their checks take longer than the timeout', { timeout: 5 * ROUND_TRIP_MS }],
-  ['they fill the queue', { queueMax: BATCHES + 1 }],
-])('stores all batches and a later put, although %s', async (_, options) => {
+  ['they fill the queue', { queueMax: BATCHES + 2 }],
+])('stores all batches and the calls behind them, although %s', async (_, options) => {
   const { time, net, serve } = virtual()
   serve(A)
   const transport: Transport = {
@@ -36,6 +36,9 @@ it.each([
   }
   const kv = connectOver({ transport, timers: time, clock: time, rng: seededRng(1) })(A, { codec: string, ...options })
   const batches = Array.from({ length: BATCHES }, (_, at) => kv.batch([rowOf(`row/${at}`)]))
-  await time.result(Promise.all([...batches, kv.put('last', 'x')]), 2 * BATCHES * ROUND_TRIP_MS)
+  await time.result(
+    Promise.all([...batches, kv.put('last', 'x'), kv.publish('news', 'x')]),
+    2 * BATCHES * ROUND_TRIP_MS,
+  )
   expect(await time.result(kv.count(), 2 * ROUND_TRIP_MS)).toBe(BATCHES + 1)
 })
