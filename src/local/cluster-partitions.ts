@@ -98,7 +98,7 @@ export class ClusterPartitions {
     const members = added.filter(({ name }) => this.#placed.has(name))
     const partitions = [...this.#partitions]
     if (!partitions.some((groups) => this.#namesAdded(groups))) this.#placed.clear()
-    await group.partition(combinedSides(partitions, [...group.names, ...this.#placed.keys()]))
+    await group.partition(combinedSides(partitions, group.names, [...this.#placed.keys()]))
     const answered = members.map(async (member) => {
       const { kind } = await member.refuse(group.beyondCut(member.name))
       if (kind === 'silent' && member.url !== undefined)
@@ -137,12 +137,14 @@ function checkSides(groups: Sides, names: readonly string[]): void {
   if (twice !== undefined) throw invalidArgument(`${twice} can be on one side only`)
 }
 
-/** Two nodes are on the same side if every partition has them in one group. */
-function combinedSides(partitions: readonly Sides[], names: readonly string[]): Sides {
+/** Two nodes are on the same side unless a partition separates them. One that names no added member separates none. */
+function combinedSides(partitions: readonly Sides[], nodes: readonly string[], added: readonly string[]): Sides {
+  const placingAdded = partitions.filter((groups) => groups.flat().some((name) => !nodes.includes(name)))
   const sides: string[][] = []
-  for (const name of names) {
+  for (const name of [...nodes, ...added]) {
+    const applying = added.includes(name) ? placingAdded : partitions
     const isTogether = (other: string): boolean =>
-      partitions.every((groups) => groups.some((group) => group.includes(name) && group.includes(other)))
+      applying.every((groups) => groups.some((group) => group.includes(name) && group.includes(other)))
     const side = sides.find((others) => others.every(isTogether))
     if (side === undefined) sides.push([name])
     else side.push(name)

@@ -44,6 +44,8 @@ it('cuts, heals and compares added members, and ignores one that has ended', asy
     expect(web2.getSync('mode')).toBe('night')
 
     await cluster.partition(['n1', 'n2', 'web1'], ['n3', 'web2'])
+    await cluster.partition(['n1', 'n2'], ['n3'])
+    expect(linksOf(web1), 'a partition that names no added member leaves them on their sides').toEqual(['n1', 'n2'])
     await web2.close()
     await cluster.heal()
     await cluster.converged()
