@@ -28,11 +28,10 @@ export class Course {
   get isAbandoned(): boolean {
     const end = this.#end
     if (end === undefined) return false
-    const isLate = ({ isStanding, endedMs = Number.POSITIVE_INFINITY }: ProgramCall): boolean =>
-      !isStanding && endedMs > end.atMs
-    const hasContinued = this.#hasUnfinishedSleep || this.calls.some(isLate)
-    const wasInTheMiddle = end.hadFaults || !end.hadAwaited
-    return this.#hasLateControl || (wasInTheMiddle && hasContinued)
+    // A call that has timed out stays unanswered, and a sleep that has lost a race stays unfinished.
+    const hasLateCall = this.calls.some(({ isStanding, sentMs }) => !isStanding && sentMs >= end.atMs)
+    const hasContinued = end.hadAwaited ? end.hadFaults && hasLateCall : hasLateCall || this.#hasUnfinishedSleep
+    return this.#hasLateControl || hasContinued
   }
 
   begin(): void {

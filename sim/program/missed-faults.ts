@@ -11,6 +11,7 @@ import { nodeNames } from '../plan/swarm.ts'
 import type { Course } from './course.ts'
 import type { FaultRequest } from './simulate-options.ts'
 
+const PARTITIONS = ['partition', 'flapping', 'oneWay']
 const ABANDONED =
   'the workload has returned while its program was still at work, so its faults have ended early: await the story and all its calls'
 
@@ -41,7 +42,7 @@ function flawsOfListed(fault: Fault, plan: Plan): string[] {
 }
 
 function impossibleKinds({ kinds, isAimed }: FaultRequest, { nodes }: Plan): string[] {
-  const isPartitionOfOne = isAimed && nodes === 1 && kinds.includes('partition')
+  const isPartitionOfOne = isAimed && nodes === 1 && kinds.some((kind) => PARTITIONS.includes(kind))
   return isPartitionOfOne ? ['a partition of a single node cuts no link: pass `nodes: 3`'] : []
 }
 

@@ -54,7 +54,8 @@ export async function runProgram(
   user?: UserRun,
 ): Promise<ProgramRun> {
   const verdicts = user?.verdicts
-  const simulation = new Simulation(plan, verdicts ? { ...watch, checkers: verdicts.checkers } : watch, limits)
+  const judging = verdicts && { checkers: verdicts.checkers, excuses: (one: Violation) => verdicts.excuses(one) }
+  const simulation = new Simulation(plan, { ...watch, ...judging }, limits)
   const program = new Program(simulation, watch.recorder)
   let violation: Violation | undefined
   let error: unknown
@@ -80,7 +81,9 @@ export async function runProgram(
     violation = asViolation(thrown)
     if (violation.id === PROGRAM_ENDS.id && error === undefined)
       violation = new Violation(PROGRAM_ENDS, program.whyItRuns(plan.lengthMs / 1_000))
-    if (error === undefined && verdicts?.excuses(violation)) violation = undefined
+    // The run has ended here, so a program that is still at work has not reached its assertions.
+    const hasPassed = error === undefined && !program.isBusy
+    if (hasPassed && verdicts?.excuses(violation)) violation = undefined
   }
   // The latest sample can be a second old. After a violation in the middle of a step, the nodes cannot be read.
   if (violation?.id === PROGRAM_ENDS.id) watch.recorder?.state(simulation.nodes)

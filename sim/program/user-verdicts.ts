@@ -21,8 +21,12 @@ export const GUARANTEED: ReadonlySet<string> = new Set(
 const OF_VOTERS: ReadonlySet<string> = new Set(['I28', 'I29', 'I32'])
 /** These compare merged values with the calls of the simulator's own clients. */
 const OF_OWN_CALLS: ReadonlySet<string> = new Set(['I30', 'I38'])
+/** These faults can leave a node without any seed that leads to its cluster. */
+const MOVING_SEEDS: ReadonlySet<string> = new Set(['relocate', 'reusedAddress'])
 
 export class UserVerdicts {
+  /** One for each guarantee that was broken, and excused. */
+  readonly warnings: string[] = []
   readonly checkers: readonly MakeChecker[] = [
     (scene) => this.#observerOf(scene),
     ...CHECKERS.map((make) => (scene: Scene) => this.#lenient(make(scene))),
@@ -35,12 +39,15 @@ export class UserVerdicts {
     const reason = this.#excuseOf(violation)
     if (reason === undefined) return false
     this.#scene?.world.say(`${violation.id} is no longer checked, since ${reason}. It has found: ${violation.finding}`)
+    if (GUARANTEED.has(violation.id)) this.warnings.push(`${violation.id} does not apply to this run, since ${reason}`)
     return true
   }
 
   #excuseOf({ id }: Invariant): string | undefined {
     if (id === PROGRAM_ENDS.id || id === NODES_KEEP_RUNNING.id) return undefined
     if (!GUARANTEED.has(id)) return 'it is no guarantee for every program'
+    if (this.#scene?.plan.steps.some(({ kind }) => MOVING_SEEDS.has(kind)))
+      return 'a fault has changed the addresses of seeds'
     if (OF_VOTERS.has(id) && this.#mayLackPromises) return 'a disk was lost, or the voters were set again'
     if (OF_OWN_CALLS.has(id) && this.#sharesMergedValue) return 'the program has changed a value of the background'
     return undefined

@@ -121,6 +121,7 @@ describe('the warnings of a run', () => {
       },
     ],
     ['a single node', { nodes: 1, faults: ['partition'], aimFaults: true }],
+    ['a single node', { nodes: 1, faults: ['oneWay'], aimFaults: true }],
     ['await the story', { workload: async (cluster) => void story(cluster) }],
     ['await the story', { workload: async (cluster) => void cluster.sleep(600_000).then(() => story(cluster)) }],
     ['await the story', { workload: async (cluster) => void write(cluster).then(() => cluster.crash('n1')) }],
@@ -154,6 +155,16 @@ describe('the warnings of a run', () => {
       },
     })
     expect(warnings).toEqual([])
+  })
+
+  it('are none for a call that has timed out, or a sleep that has lost a race, while a fault lasts', async () => {
+    async function workload(cluster: SimulatedCluster): Promise<void> {
+      const kv = cluster.connect('n1', { discover: false })
+      await Promise.race([kv.put('a', 1), cluster.sleep(120_000)])
+      await cluster.pause('n1')
+      await assert.rejects(kv.get('a', { timeout: 500 }))
+    }
+    expect(await simulate({ seconds: 2, likeLocal: true, workload })).toMatchObject({ ok: true, warnings: [] })
   })
 
   it('include a partition with all nodes in one group', async () => {
@@ -206,4 +217,16 @@ describe('the report of a program that fails after converged', () => {
     expect(loss?.lost.difference).toMatch(/^….*"by":"n1"}$/)
     expect(loss?.kept.difference).toMatch(/^….*"by":"n3"}$/)
   })
+})
+
+it('runs a program to its assertion, although a fault has noticed something that is no guarantee', async () => {
+  const twin = { kind: 'twin', node: 'n1', atMs: 8_000, forMs: 15_000, isClone: false, isTogether: false } as const
+  async function workload(cluster: SimulatedCluster): Promise<void> {
+    await cluster.sleep(6_000)
+    await cluster.partition(['n1'], ['n2', 'n3'])
+    await cluster.sleep(20_000)
+    assert.fail('reached')
+  }
+  const result = await simulate({ seed: 1, seconds: 30, likeLocal: true, faults: [twin], workload })
+  expect(result).toMatchObject({ ok: false, error: { message: 'reached' } })
 })
