@@ -145,7 +145,9 @@ function combinedSides(partitions: readonly Sides[], nodes: readonly string[], a
     const applying = added.includes(name) ? placingAdded : partitions
     const isTogether = (other: string): boolean =>
       applying.every((groups) => groups.some((group) => group.includes(name) && group.includes(other)))
-    const side = sides.find((others) => others.every(isTogether))
+    const [side, otherSide] = sides.filter((others) => others.every(isTogether))
+    if (otherSide !== undefined)
+      warnOnce(`${name} fits several sides, and joins that of ${side?.[0]}: name it in each partition`)
     if (side === undefined) sides.push([name])
     else side.push(name)
   }
