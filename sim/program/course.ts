@@ -10,7 +10,8 @@ export class Course {
   readonly #world: World
   #end: End | undefined
   #hasLateControl = false
-  #hasUnfinishedSleep = false
+  /** When the latest sleep began that the simulator has stopped waiting for. */
+  #unfinishedSleepMs = Number.NEGATIVE_INFINITY
 
   constructor(world: World) {
     this.#world = world
@@ -28,10 +29,11 @@ export class Course {
   get isAbandoned(): boolean {
     const end = this.#end
     if (end === undefined) return false
-    // A call that has timed out stays unanswered, and a sleep that has lost a race stays unfinished.
+    // Only what begins late counts. A call that has timed out stays unanswered, and a sleep that has lost a race unfinished.
     const hasLateCall = this.calls.some(({ isStanding, sentMs }) => !isStanding && sentMs >= end.atMs)
-    const hasContinued = end.hadAwaited ? end.hadFaults && hasLateCall : hasLateCall || this.#hasUnfinishedSleep
-    return this.#hasLateControl || hasContinued
+    const hasContinued = hasLateCall || this.#unfinishedSleepMs >= end.atMs
+    const wasInTheMiddle = end.hadFaults || !end.hadAwaited
+    return this.#hasLateControl || (wasInTheMiddle && hasContinued)
   }
 
   begin(): void {
@@ -45,8 +47,8 @@ export class Course {
   }
 
   /** The simulator has stopped waiting for a sleep that nothing has awaited. */
-  noteUnfinishedSleep(): void {
-    this.#hasUnfinishedSleep = true
+  noteUnfinishedSleep(sinceMs: number): void {
+    this.#unfinishedSleepMs = Math.max(this.#unfinishedSleepMs, sinceMs)
   }
 
   /** The program causes or ends a fault, or waits for convergence. */

@@ -46,11 +46,16 @@ export class UserVerdicts {
   #excuseOf({ id }: Invariant): string | undefined {
     if (id === PROGRAM_ENDS.id || id === NODES_KEEP_RUNNING.id) return undefined
     if (!GUARANTEED.has(id)) return 'it is no guarantee for every program'
-    if (this.#scene?.plan.steps.some(({ kind }) => MOVING_SEEDS.has(kind)))
-      return 'a fault has changed the addresses of seeds'
+    if (this.#haveSeedsMoved) return 'a fault has changed the addresses of seeds'
     if (OF_VOTERS.has(id) && this.#mayLackPromises) return 'a disk was lost, or the voters were set again'
     if (OF_OWN_CALLS.has(id) && this.#sharesMergedValue) return 'the program has changed a value of the background'
     return undefined
+  }
+
+  get #haveSeedsMoved(): boolean {
+    if (this.#scene === undefined) return false
+    const { plan, world } = this.#scene
+    return plan.steps.some(({ kind, atMs }) => MOVING_SEEDS.has(kind) && atMs <= world.nowMs)
   }
 
   get #sharesMergedValue(): boolean {

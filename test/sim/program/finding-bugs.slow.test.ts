@@ -106,6 +106,11 @@ describe('the warnings of a run', () => {
     await write(cluster)
   }
 
+  async function longStory(cluster: SimulatedCluster): Promise<void> {
+    await cluster.partition(['n1', 'n2'], ['n3'])
+    await cluster.sleep(600_000)
+  }
+
   const SLIPS: [string, Partial<Options>][] = [
     ['cuts no link', { faults: partition(1_000, 1_000, [['n3']]) }],
     ['is cut short', { faults: partition(1_000, 60_000) }],
@@ -123,6 +128,7 @@ describe('the warnings of a run', () => {
     ['a single node', { nodes: 1, faults: ['partition'], aimFaults: true }],
     ['a single node', { nodes: 1, faults: ['oneWay'], aimFaults: true }],
     ['await the story', { workload: async (cluster) => void story(cluster) }],
+    ['await the story', { workload: (cluster) => write(cluster).then(() => void longStory(cluster)) }],
     ['await the story', { workload: async (cluster) => void cluster.sleep(600_000).then(() => story(cluster)) }],
     ['await the story', { workload: async (cluster) => void write(cluster).then(() => cluster.crash('n1')) }],
     [
