@@ -65,7 +65,7 @@ it('renews the rejection although most addresses lead to new pods', async () => 
 it('holds back pods that do not trust the certificate of the cluster', async () => {
   const stage = new DiskStage()
   stage.net.listen('old', (link) => {
-    link.close('self-signed certificate')
+    link.failOther('self-signed certificate', { kind: 'mismatch' })
     return NO_OP_EVENTS
   })
   const pods = NEW.map((name) => startPod(stage, name, ['old', ...NEW]))

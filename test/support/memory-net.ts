@@ -3,12 +3,12 @@
  * in order. Tests can break a link, make it silent, or stop one end from reading.
  */
 
-import type { Link, LinkEvents, Timers, Transport } from '../../src/core/ports.ts'
+import type { DialCause, Link, LinkEvents, Timers, Transport } from '../../src/core/ports.ts'
 
 const QUEUED_HIGH = 1024 * 1024
 const QUEUED_LOW = 256 * 1024
 
-export type Accept = (link: Link) => LinkEvents
+export type Accept = (link: MemoryEnd) => LinkEvents
 
 export class MemoryNet implements Transport {
   readonly #timers: Timers
@@ -76,6 +76,7 @@ export class MemoryEnd implements Link {
   #high = false
   takesToken = true
   secretId: string | undefined
+  failure: DialCause | undefined
   queuedBytes = 0
   receivedBytes = 0
   over = false
@@ -121,6 +122,12 @@ export class MemoryEnd implements Link {
     const { other } = this
     if (other !== undefined && !this.dead) this.#timers.afterTurn(() => this.#closeOther(other, reason))
     this.#timers.afterTurn(() => this.events?.closed(reason))
+  }
+
+  /** Closes the link as if the transport at the other end had failed with an error code. */
+  failOther(reason: string, failure: DialCause): void {
+    if (this.other !== undefined) this.other.failure = failure
+    this.close(reason)
   }
 
   #closeOther(other: MemoryEnd, reason: string): void {
