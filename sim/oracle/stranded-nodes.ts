@@ -7,6 +7,7 @@ import { type Scene, serving } from './checker.ts'
 export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
   if (machines.length === nodes.length) return false
   if (nodes.every(({ name }) => isShop(plan.sites, name))) return true
+  if (nodes.every((node) => awaitsRemovedSeeds(node, nodes))) return true
   return [...serving(nodes)].some(({ node, replica }) => {
     const others = nodes.filter((other) => other !== node)
     if (others.some(({ address }) => node.seeds.includes(address))) return false
@@ -20,6 +21,12 @@ export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
     }
     return awaitsSeed || others.some(isOutOfReach)
   })
+}
+
+/** A new node that its seeds have refused serves nothing until one accepts it, which a removed machine never does. */
+function awaitsRemovedSeeds({ host, seeds }: SimNode, nodes: readonly SimNode[]): boolean {
+  const isRefused = host?.replica.run.isJoining === true && host.replica.seeds.isRefused
+  return isRefused && !nodes.some(({ address }) => seeds.includes(address))
 }
 
 /** Divides the serving nodes into the groups that their links connect. */

@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
-import { type SimulatedCluster, type SimulateOptions, simulate } from '../../../sim/index.ts'
+import { addNode, type SimulatedCluster, type SimulateOptions, simulate, stopNode } from '../../../sim/index.ts'
 import { simulateQuietly, simulateStrictly } from '../../../sim/program/simulate.ts'
 import { Effects } from '../../../src/core/state/effects.ts'
 import { depth } from '../../support/depth.ts'
@@ -108,4 +108,16 @@ it("notes an invariant that is no guarantee in the trace, but fails hearsay's ow
   expect(lenient.ok).toBe(true)
   expect(lenient.trace()).toContain('I14 is no longer checked')
   expect((await simulateStrictly(options)).violation?.id).toBe('I14')
+})
+
+it('accepts a program that removes its only node while that refuses the successor', async () => {
+  async function workload(cluster: SimulatedCluster): Promise<void> {
+    await cluster.sleep(1_000)
+    addNode(cluster)
+    await cluster.sleep(2_000)
+    await stopNode(cluster, 'n1')
+  }
+  const faults = [{ kind: 'otherSecret', node: 'n1', atMs: 500, forMs: 9_000 }] as const
+  const { violation } = await simulate({ seed: 1, nodes: 1, seconds: 10, faults, workload })
+  expect(violation).toBeUndefined()
 })
