@@ -148,9 +148,9 @@ export class OwnExchanges {
   }
 
   #beginPulls({ monoMs }: Now): void {
-    const { run, effects } = this.#context
+    const { effects } = this.#context
     const mayPullFrom = (peer: string): boolean =>
-      this.transferFrom(peer) === undefined && (run.isJoining || !this.#reconciliation.isRequiredWith(peer))
+      this.transferFrom(peer) === undefined && !this.#reconciliation.isRequiredWith(peer)
     for (let { transfers } = this; !areBrief(transfers, monoMs); { transfers } = this) {
       const turn = this.queue.next(transfers, mayPullFrom, monoMs)
       if (turn === undefined) return

@@ -3,7 +3,15 @@
 import { describe, expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
 import { checkpointOf, fill, keysOf, put, restarted } from '../memory/short-memory.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import {
+  deliverAll,
+  deliverOnce,
+  linkAll,
+  memberUpdateOf,
+  ReplicaBench,
+  runHeartbeats,
+  unlinkAll,
+} from '../replica-bench.ts'
 
 const SEEDS = { hasSeeds: true, seeds: ['ws://seeds', 'ws://foreign', 'ws://x', 'ws://y'] }
 
@@ -69,6 +77,26 @@ describe('a node that has copied from a stuck member', () => {
     runHeartbeats(1, stuck, joiner)
     expect(isReady(joiner)).toBe(true)
   })
+
+  it('awaits the writes that an exited member has announced only while a link could still bring them', () => {
+    const { stuck, healthy, joiner } = copyOfStuckNode()
+    healthy.advance(1_200)
+    joiner.receive(stuck, { kind: 'gossip', updates: [memberUpdateOf(healthy.replica.heartbeat)] })
+    joiner.step({ kind: 'dialRefused', address: 'ws://healthy' })
+    joiner.advance(100)
+    expect(joiner.replica.awaitedMembers).toContain('healthy')
+    unlinkAll(stuck, joiner)
+    joiner.advance(100)
+    expect(joiner.replica.awaitedMembers).not.toContain('healthy')
+  })
+})
+
+it('a node that has started alone is ready as soon as it answers at its own seed, without waiting for a tick', () => {
+  const first = ReplicaBench.ready('first', { replica: SEEDS })
+  first.advance(5_000)
+  expect(first.logTexts).not.toContain('The node is ready')
+  first.dialSeed('ws://seeds', 'self')
+  expect(first.logTexts).toContain('The node is ready')
 })
 
 describe('new nodes that are cut off during their first copy', () => {
