@@ -5,6 +5,7 @@
 
 import { createHmac, randomBytes } from 'node:crypto'
 import { invalidArgument } from '../core/errors.ts'
+import type { AccessReport } from '../core/protocol/report.ts'
 
 const SECRET = /^[A-Za-z0-9_-]{32,1024}$/
 /** This word in the list admits connections without a secret, while a cluster is migrating to its first one. */
@@ -63,6 +64,7 @@ export interface Access {
   /** Calls `changed` after each change of the secrets, until the returned function is called. */
   subscribe?(changed: () => void): () => void
   readonly certificateEndMs?: number | undefined
+  readonly rejectedFiles?: AccessReport['rejectedFiles']
 }
 
 export const OPEN_ACCESS: Access = { secrets: () => OPEN }

@@ -1,4 +1,4 @@
-/** Checks that all nodes have the same secrets, and that no certificate expires soon. */
+/** Checks that all nodes have the same secrets, that they can use their files, and that no certificate expires soon. */
 
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeInspection } from './node-inspection.ts'
@@ -23,6 +23,19 @@ export function checkSecrets(inspections: readonly NodeInspection[]): readonly F
   const names = nodes.map(({ name }) => name)
   const secrets = byNumber(words.split(', '), 'secret', 'secrets')
   return [found('ok', `${listWords(names)} ${byNumber(names, 'accepts', 'accept')} the ${secrets} ${words}`)]
+}
+
+/** Only a warning, because the node works, and a renewal may replace a certificate some time before its key. */
+export function checkRejectedFiles(inspections: readonly NodeInspection[]): readonly Finding[] {
+  return inspections.flatMap(({ status: { name, rejectedFiles = [] } }) =>
+    rejectedFiles.map(({ file, reason }) => {
+      const what = `${name} has rejected its changed ${file}, and still uses the former one: ${reason}`
+      const correction =
+        file === 'certificate' ? 'install the certificate with its key' : 'correct the file, which allows no comments'
+      const advice = `do not restart ${name}, because it would not start; ${correction}, and the node reloads it within seconds`
+      return findingsOf(file === 'certificate' ? 'tls' : 'access')('warn', what, advice)
+    }),
+  )
 }
 
 export function checkCertificates(inspections: readonly NodeInspection[]): readonly Finding[] {

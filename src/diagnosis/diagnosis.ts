@@ -2,7 +2,7 @@
 
 import { FORGET_RISK } from '../core/election/base/advice.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
-import { checkCertificates, checkSecrets } from './access.ts'
+import { checkCertificates, checkRejectedFiles, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
 import { checkHolds } from './holds.ts'
@@ -42,6 +42,7 @@ export function diagnose(
     ...(isMajorityMissing ? [] : checkQuorum(statuses)),
     ...checkSecrets(inspections),
     ...checkCertificates(inspections),
+    ...checkRejectedFiles(inspections),
     ...checkClocks(inspections),
     ...checkStaleness(inspections),
     ...checkDisks(inspections),

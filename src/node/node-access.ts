@@ -1,6 +1,6 @@
 /**
  * The secrets and the certificate of a node. Both are reloaded when their files change. An invalid, empty or missing
- * file is ignored, so it can never disable authentication.
+ * file is rejected, so it can never disable authentication. The status reports it until it is usable again.
  */
 
 import { isLoopback } from '../access/host-name.ts'
@@ -16,12 +16,16 @@ export type AccessOptions = Pick<NodeSettings, 'secretFile' | 'tlsCert' | 'tlsKe
   readonly secret: string | undefined
 }
 
+type FollowedFile = 'secret file' | 'certificate'
+
 export class NodeAccess implements TlsOptions, Access {
   /** Whether the node has a secret or a certificate, or may get one from a file. */
   readonly takesTls: boolean
   certificate: Certificate | undefined
   #secrets: Secrets = OPEN
   readonly #listeners = new Set<() => void>()
+  /** Why the present contents of a file are unusable. */
+  readonly #rejections = new Map<FollowedFile, string>()
   readonly #timers: Timers
   readonly #logger: Logger
   readonly #ends: (() => void)[] = []
@@ -65,6 +69,11 @@ export class NodeAccess implements TlsOptions, Access {
     return this.certificate?.endMs
   }
 
+  get rejectedFiles(): Access['rejectedFiles'] {
+    if (this.#rejections.size === 0) return undefined
+    return Array.from(this.#rejections, ([file, reason]) => ({ file, reason }))
+  }
+
   secrets(): Secrets {
     return this.#secrets
   }
@@ -85,16 +94,18 @@ export class NodeAccess implements TlsOptions, Access {
   }
 
   /** Uses the text now, and again whenever it changes. */
-  async #follow(what: string, read: () => Promise<string>, use: (text: string) => void): Promise<void> {
+  async #follow(what: FollowedFile, read: () => Promise<string>, use: (text: string) => void): Promise<void> {
     const present = await read()
     use(present)
     const changed = (text: string | HearsayError): void => {
       try {
         if (typeof text !== 'string') throw text
         use(text)
+        this.#rejections.delete(what)
         this.#logger.info({}, `The node uses the new ${what}`)
       } catch (error) {
         if (!(error instanceof HearsayError)) throw error
+        this.#rejections.set(what, error.message)
         this.#logger.warn({ reason: error.message }, `The node cannot use the new ${what}, and keeps the old one`)
       }
     }

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { readSecrets, Secret } from '../../src/access/secret.ts'
 import { checkSecretFiles } from '../../src/cli/doctor/machine.ts'
 import type { StatusReport } from '../../src/core/protocol/report.ts'
-import { checkCertificates, checkSecrets } from '../../src/diagnosis/access.ts'
+import { checkCertificates, checkRejectedFiles, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { envName, flagName } from '../../src/node/setting-names.ts'
 import { itNeeds } from '../support/system.ts'
@@ -122,6 +122,16 @@ describe('doctor', () => {
     const [ended, late, good] = [-1, 13, 15].map((days) => ({ certificateEndMs: Date.now() + days * DAY_MS }))
     expect(verdicts(ended ?? {}, late ?? {}, good ?? {})).toEqual(['fail', 'warn'])
     expect(verdicts(good ?? {}, good ?? {}, {})).toEqual(['ok'])
+  })
+
+  it.each([
+    ['secret file', 'access'],
+    ['certificate', 'tls'],
+  ] as const)('warns of a rejected %s, and advises against a restart', (file, check) => {
+    const nodes = [inspection('a', {}), inspection('b', { rejectedFiles: [{ file, reason: 'the reason' }] })]
+    const what = `b has rejected its changed ${file}, and still uses the former one: the reason`
+    const advice = expect.stringContaining('do not restart b')
+    expect(checkRejectedFiles(nodes)).toEqual([{ check, verdict: 'warn', what, advice }])
   })
 
   itNeeds('modes')('warns when every user can read the secret file', () => {

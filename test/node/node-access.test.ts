@@ -106,6 +106,19 @@ describe('the secret file', () => {
     expect(fixture.lines.join()).not.toContain('short')
   })
 
+  it('is reported as rejected until it is usable again', async () => {
+    const fixture = new Fixture()
+    const access = await fixture.open({ secretFile: fixture.write('secret', `${S}\n${T}\n`) })
+    expect(access.rejectedFiles).toBeUndefined()
+    fixture.write('secret', `${S}\n# ${T}\n`)
+    await fixture.change()
+    expect(access.rejectedFiles).toEqual([{ file: 'secret file', reason: expect.stringContaining('secret 2 must') }])
+    expect(JSON.stringify(access.rejectedFiles)).not.toContain(T)
+    fixture.write('secret', `${S}\n${T}\n`)
+    await fixture.change()
+    expect(access.rejectedFiles).toBeUndefined()
+  })
+
   it('must hold a secret at the start, and excludes the option `secret`', async () => {
     const fixture = new Fixture()
     const secretFile = fixture.write('secret', '\n')
@@ -130,9 +143,11 @@ it('accepts a renewed certificate only together with its key', async () => {
   fixture.write('cert', OTHER.cert)
   expect(await fixture.change()).toContain('the key belongs to another certificate')
   expect(access.certificate).toBe(first)
+  expect(access.rejectedFiles).toMatchObject([{ file: 'certificate' }])
   fixture.write('key', OTHER.key)
   await fixture.change()
   expect(access.certificate?.pem).toContain(OTHER.cert)
+  expect(access.rejectedFiles).toBeUndefined()
 })
 
 it('reports the earliest expiry of a certificate chain', async () => {

@@ -25,8 +25,9 @@ const STABLE_TIME_LAG_MS = 10_000
 
 export function accessReport(access: Access): AccessReport {
   const { all, acceptsNone } = access.secrets()
-  const { certificateEndMs } = access
-  return { access: acceptsNone ? 'open' : 'secret', secretIds: all.map(({ id }) => id), certificateEndMs }
+  const { certificateEndMs, rejectedFiles } = access
+  const secretIds = all.map(({ id }) => id)
+  return { access: acceptsNone ? 'open' : 'secret', secretIds, certificateEndMs, rejectedFiles }
 }
 
 /** The part of a status that is unknown until recovery ends. */
