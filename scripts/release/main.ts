@@ -1,6 +1,6 @@
 /**
- * `npm run release:keep -- [CLONE]`: saves the code, the types and the command surface of a built clone in a new folder
- * of `test/release`. Tests then run that release without the history of git.
+ * `npm run release:keep -- [CLONE]`: saves the code, the types, the command surface and simulator plans of a built clone
+ * in a new folder of `test/release`. Tests then run that release without the history of git.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -16,6 +16,7 @@ import { Scope } from '../support/scope.ts'
 import { commandOf, surfaceOf } from '../surface/command-surface.ts'
 import { guardedEntries, readManifest } from '../surface/package-entries.ts'
 import { exportsByEntry, type PublicTypes, readPublicTypes } from '../surface/public-types.ts'
+import { samplePlans } from './sample-plans.ts'
 
 /** The modules of the archive, by their names in it. */
 const MODULES = {
@@ -43,11 +44,13 @@ if (existsSync(folder)) refuse(`${folder} exists, and the files of a release nev
 const manifest = readManifest(clone)
 const types = readPublicTypes(clone, guardedEntries(manifest))
 const surface = await commandSurface()
+const plans = await samplePlans(clone)
 
 mkdirSync(folder)
 await writeArchive(join(folder, 'package.tar.gz'))
 writeFileSync(join(folder, 'api.ts'), apiText(types))
 writeFileSync(join(folder, 'surface.json'), JSON.stringify(surface, null, 2))
+writeFileSync(join(folder, 'plans.jsonl'), plans.map((plan) => `${JSON.stringify(plan)}\n`).join(''))
 execFileSync('npx', ['biome', 'check', '--write', folder], { stdio: 'inherit' })
 say(`saved ${folder}; test/release/README.md lists the remaining steps`)
 

@@ -39,11 +39,10 @@ export function packageEntries({ name, exports }: Manifest): readonly PackageEnt
   })
 }
 
-/** The entries whose types a release promises. Those of browsers repeat the others, and the simulator may change. */
+/** The entries whose types a release promises. Those of browsers repeat the others. */
 export function guardedEntries(manifest: Manifest): readonly PackageEntry[] {
-  const unguarded = ['hearsay/browser', 'hearsay/sim']
   return packageEntries(manifest).filter(
-    ({ specifier, platform }) => platform === 'default' && !unguarded.includes(specifier),
+    ({ specifier, platform }) => platform === 'default' && specifier !== 'hearsay/browser',
   )
 }
 

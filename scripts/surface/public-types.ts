@@ -3,12 +3,17 @@
  * The result does not depend on the file in which a type is declared.
  */
 
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Declaration, DeclarationFile, type Export, type Import } from './declaration-file.ts'
 import { declarationText } from './declaration-text.ts'
 import type { PackageEntry } from './package-entries.ts'
 import { compareText, sortedLines } from './sorted-lines.ts'
+
+/**
+ * These types of `hearsay/sim` lead to the simulated nodes, and from there to every class of hearsay. Instead of the
+ * types of the faults, `test/release` keeps plans that contain them.
+ */
+const SIMULATOR_INTERNALS = ['Invariant', 'RunWatch', 'Stage', 'NetworkFault', 'NodeFault', 'StorageFault']
 
 export interface PublicExport {
   readonly entry: PackageEntry
@@ -37,13 +42,14 @@ export function readPublicTypes(root: string, entries: readonly PackageEntry[]):
       return { entry, name, declaredAs, kind: kindOf(found) }
     })
   })
-  const isInternal = simulatorInternals(root)
+  const isInternal = ({ name, file }: Declaration): boolean =>
+    SIMULATOR_INTERNALS.includes(name) && file.path.startsWith(join(root, 'dist/sim'))
   const imports: string[] = []
   const declarations: (readonly [name: string, text: string])[] = []
   // Printing a declaration names those that it refers to, and this loop reaches them too.
   for (const [name, target] of names.targets) {
     if (target.kind === 'import') imports.push(importText(target, name))
-    else if (isInternal(target)) declarations.push([name, `// ${name} is internal to the simulator.`])
+    else if (isInternal(target)) declarations.push([name, `// Internal to the simulator.\ntype ${name} = any`])
     else declarations.push([name, declarationText(target, (local) => names.in(target.file, local))])
   }
   const texts = declarations.sort(([a], [b]) => compareText(a, b)).map(([, text]) => text)
@@ -79,16 +85,6 @@ class UniqueNames {
     if (target === undefined) return local
     return this.of(target, target.kind === 'import' ? local : target.name)
   }
-}
-
-/**
- * Some types of `hearsay/sim` lead to the simulated nodes, and from there to every class of hearsay. The API reference
- * leaves these types out, and so does the public surface.
- */
-function simulatorInternals(root: string): (declaration: Declaration) => boolean {
-  const settings = JSON.parse(readFileSync(join(root, 'scripts/reference/typedoc.json'), 'utf8'))
-  const undocumented: readonly string[] = settings.intentionallyNotExported
-  return ({ name, file }) => undocumented.includes(name) && file.path.startsWith(join(root, 'dist/sim'))
 }
 
 function kindOf({ declaration, isTypeOnly }: Export): PublicExport['kind'] {

@@ -14,6 +14,10 @@ interface AccessReport {
 
 type Ack = 'all' | 'majority' | number
 
+interface AddNodeOptions {
+  readonly isDiskless?: boolean
+}
+
 interface AddOptions extends WriteOptions {
   readonly ttl?: number | undefined
 }
@@ -82,6 +86,11 @@ interface CallOptions {
   readonly timeout?: number | undefined
 }
 
+interface Cast {
+  readonly fsync: FsyncMode
+  readonly names: readonly string[]
+}
+
 interface CatchUpReport {
   readonly elapsedMs: number
   readonly expectedBytes?: number | undefined
@@ -111,6 +120,24 @@ interface ClientSketchView {
   readonly count: number
   readonly estimator: Uint8Array
   readonly sum: string
+}
+
+interface Cluster {
+  connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
+  crash(node: string): void
+  disconnect(client: Pick<Client, 'status'>): () => void
+  heal(): void
+  hold(from: string, to: string): () => void
+  readonly nodes: readonly string[]
+  now(): number
+  partition(...parts: (readonly string[])[]): () => void
+  pause(node: string): void
+  readonly random: Rng
+  resume(node: string): void
+  say(text: string): void
+  readonly seed: number
+  sleep(ms: number): Promise<void>
+  start(node: string): void
 }
 
 interface Codec<V> {
@@ -172,6 +199,11 @@ interface ConvergedOptions {
   readonly timeout?: number | undefined
 }
 
+interface Core {
+  readonly links: readonly (readonly [string, string])[]
+  readonly nodes: readonly string[]
+}
+
 interface Counter {
   add(by?: number, options?: AddOptions): Promise<number>
   get(options?: ReadOptions): Promise<number>
@@ -180,6 +212,13 @@ interface Counter {
 
 interface DecodeOptions {
   readonly onError?: ((error: HearsayError, key: string) => void) | undefined
+}
+
+interface DelayShape {
+  readonly far: readonly [leastMs: number, mostMs: number]
+  readonly matrixMs?: readonly (readonly number[])[]
+  readonly near: readonly [leastMs: number, mostMs: number]
+  readonly regions: readonly (readonly string[])[]
 }
 
 interface DeleteOptions extends WriteOptions, AgreeOptions {
@@ -297,6 +336,50 @@ interface EventReport {
   readonly times: number
 }
 
+declare const FAULT_FAMILIES: readonly FaultFamily[]
+
+declare const FEATURES: readonly [
+  'memoryLimit',
+  'eviction',
+  'expiry',
+  'mergedValues',
+  'agreedCalls',
+  'leases',
+  'movingVoters',
+  'devices',
+  'mirrors',
+  'messages',
+  'invalidators',
+]
+
+type Fault = NetworkFault | NodeFault | StorageFault
+
+interface FaultFamily<F extends FaultStep = FaultStep> {
+  draw(rng: Rng, cast: Cast): Omit<F, 'kind' | 'atMs'>
+  readonly fields: { readonly [Name in Exclude<keyof F, keyof FaultStep>]-?: Field }
+  readonly isOrder?: boolean
+  readonly kind: F['kind']
+  readonly off?: string
+  strike(fault: F, stage: Stage): () => void
+  readonly strikesMax?: number
+  readonly text: string
+  where?(fault: F): readonly string[]
+  words(fault: F): string
+}
+
+interface FaultStep {
+  readonly atMs: number
+  readonly forMs: number
+  readonly kind: string
+}
+
+type Feature = (typeof FEATURES)[number]
+
+interface Field {
+  check(value: unknown, place: string, known: PlanNames): void
+  readonly isOptional?: boolean
+}
+
 type FsyncMode = 'always' | 'interval' | 'never'
 
 interface GetOptions extends ReadOptions, AgreeOptions {}
@@ -358,10 +441,19 @@ interface HistoryOptions {
   readonly withinMs?: number | undefined
 }
 
+interface HistoryPlan {
+  readonly exceptAt?: string
+  readonly keepMs?: number
+  readonly prefixes: readonly string[]
+}
+
 interface HistoryReport {
   readonly events: readonly EventReport[]
   readonly samples: readonly SampleReport[]
 }
+
+// Internal to the simulator.
+type Invariant = any
 
 interface JsonCodec extends Codec<unknown> {
   decode<T>(bytes: Uint8Array): T
@@ -512,6 +604,15 @@ interface MemberReport {
 
 type MemberStatus = 'alive' | 'dead' | 'left' | 'suspect'
 
+interface MemoryPlan {
+  readonly backlogBytesMax?: number
+  readonly backlogKeepMs: number
+  readonly ceilingBytes?: number
+  readonly evictPrefixes: readonly string[]
+  readonly limitsBytes: readonly number[]
+  readonly moreMemoryAfterMs?: number
+}
+
 interface MemoryReport {
   readonly backlogBudgetBytes: number | undefined
   readonly backlogBytes: number
@@ -565,6 +666,12 @@ interface MirrorOptions extends RangeOptions, CallOptions, DecodeOptions {
   readonly bytesMax?: number | undefined
   readonly onReset?: ((error: HearsayError | undefined) => void) | undefined
 }
+
+// Internal to the simulator.
+type NetworkFault = any
+
+// Internal to the simulator.
+type NodeFault = any
 
 type NodeOptions<V = unknown> = { readonly [K in keyof NodeSettings]?: NodeSettings[K] } & {
   readonly codec?: Codec<V>
@@ -643,10 +750,83 @@ interface OfflineOptions<V = unknown> {
   readonly prefix?: string | undefined
 }
 
+type Operation =
+  | ValueOperation
+  | {
+      readonly kind: 'batch'
+      readonly atMs: number
+      readonly client: string
+      readonly changes: readonly PlannedChange[]
+    }
+  | { readonly kind: 'delete'; readonly atMs: number; readonly client: string; readonly key: string }
+  | { readonly kind: 'get'; readonly atMs: number; readonly client: string; readonly key: string }
+  | { readonly kind: 'move'; readonly atMs: number; readonly client: string; readonly node: string }
+  | {
+      readonly kind: 'put'
+      readonly atMs: number
+      readonly client: string
+      readonly key: string
+      readonly value: string
+      readonly ttlMs?: number
+      readonly ack?: Ack
+      readonly ifKnown?: boolean
+    }
+  | {
+      readonly kind: 'scan'
+      readonly atMs: number
+      readonly client: string
+      readonly prefix: string
+      readonly limit: number
+    }
+  | { readonly kind: 'unwatch'; readonly atMs: number; readonly client: string }
+  | { readonly kind: 'watch'; readonly atMs: number; readonly client: string; readonly prefix: string }
+
 type OriginId = string
 
 interface OutageOptions {
   readonly timeout?: number | undefined
+}
+
+interface Plan {
+  readonly catchUpWithinMs?: number
+  readonly clients: number
+  readonly clocksMs?: readonly number[]
+  readonly core: Core
+  readonly delayMs: DelayShape
+  readonly features?: readonly Feature[]
+  readonly forgetAfterMs?: number
+  readonly fsync: FsyncMode
+  readonly history?: HistoryPlan
+  readonly isDiskless?: boolean
+  readonly lengthMs: number
+  readonly memory?: MemoryPlan
+  readonly nodes: number
+  readonly pieceBytesMax?: number
+  readonly progress?: ProgressPlan
+  readonly repeatedListMax?: number
+  readonly seed: number
+  readonly seedCount?: number
+  readonly sites?: readonly Site[]
+  readonly slowLinkWithinMs?: number
+  readonly smallValueEntriesMax?: number
+  readonly stalenessFrom?: readonly string[]
+  readonly steps: readonly Step[]
+  readonly trustDisk?: boolean
+  readonly voters?: readonly string[]
+  readonly wholeListMax?: number
+}
+
+interface PlanNames {
+  readonly atMs: number
+  readonly clients: ReadonlySet<string>
+  readonly joining: ReadonlyMap<string, number>
+  readonly nodes: ReadonlySet<string>
+}
+
+interface PlannedChange {
+  readonly key: string
+  readonly ttlMs?: number
+  readonly value?: string
 }
 
 interface PrefixMemory {
@@ -665,6 +845,11 @@ interface PrefixMemoryReport extends PrefixMemory {
   readonly historyBytes?: number | undefined
   readonly largest: readonly PrefixMemory[]
   readonly prefixCount: number
+}
+
+interface ProgressPlan {
+  readonly copiesMax: number
+  readonly deadlines: readonly { readonly prefix: string; readonly nodes: readonly string[]; readonly atMs: number }[]
 }
 
 interface ProviderEvents {
@@ -744,6 +929,28 @@ interface ReadOptions extends CallOptions {
   readonly maxStaleness?: number | undefined
 }
 
+type Rng = () => number
+
+interface RunResult {
+  readonly acknowledged: number
+  readonly agreedAfterMs: number
+  readonly calls: number
+  readonly counts: Readonly<Record<string, number>>
+  readonly endedMs: number
+  readonly events: number
+  readonly frames: number
+  readonly seed: number
+  readonly traceHash: string
+  readonly violation: Violation | undefined
+}
+
+// Internal to the simulator.
+type RunWatch = any
+
+declare const SCENARIOS: readonly Scenario[]
+
+declare const SWARM_DEFAULTS: Omit<SwarmOptions, 'seed'>
+
 interface SalvageReport {
   readonly awaits: readonly string[]
   readonly entries: number
@@ -768,6 +975,22 @@ interface Scan<T> extends AsyncIterableIterator<T> {
 interface ScanOptions extends RangeOptions, CallOptions, Pick<ReadOptions, 'maxStaleness'>, DecodeOptions {
   readonly limit?: number | undefined
   readonly reverse?: boolean | undefined
+}
+
+interface Scenario {
+  readonly core?: Core
+  readonly delayMs?: DelayShape
+  readonly faults: readonly Fault[]
+  readonly fsync?: FsyncMode
+  readonly isDiskless?: boolean
+  readonly name: string
+  readonly nodes: number
+  readonly off?: string
+  readonly opsPerSecond?: number
+  readonly seconds: number
+  readonly seedCount?: number
+  readonly sites?: readonly Site[]
+  readonly text: string
 }
 
 type SessionCallback<T = void> = (error: unknown, result?: T) => void
@@ -796,6 +1019,36 @@ interface SessionStoreOptions extends OutageOptions {
   readonly ttl?: number | undefined
 }
 
+interface SimulateOptions<C extends Cluster = Cluster> {
+  readonly background?: number
+  readonly faults?: 'all' | readonly string[] | readonly Fault[]
+  readonly fsync?: FsyncMode
+  readonly isDiskless?: boolean
+  readonly likeLocal?: boolean
+  readonly nodes?: number
+  readonly seconds?: number
+  readonly seed?: number
+  readonly sites?: readonly Site[]
+  workload(cluster: C): Promise<void>
+}
+
+interface SimulateResult extends RunResult {
+  readonly error: unknown
+  readonly ok: boolean
+  report(): string
+  trace(): string
+}
+
+interface SimulatedCluster extends Cluster, Pick<TestCluster, 'stop' | 'converged'> {}
+
+interface Site {
+  readonly bytesPerSecond?: number
+  readonly delayMs?: number
+  readonly dialOnly?: boolean
+  readonly isUnreachable?: boolean
+  readonly nodes: readonly string[]
+}
+
 interface Sketch {
   readonly cells: Uint8Array
   readonly view: ClientSketchView
@@ -812,6 +1065,9 @@ interface SnapshotMirror<V = unknown> extends Mirror<V> {
   readonly ready: Promise<SnapshotMirror<V>>
   snapshot(): ReadonlyMap<string, V>
 }
+
+// Internal to the simulator.
+type Stage = any
 
 interface StatusChange {
   readonly error: HearsayError | undefined
@@ -882,6 +1138,11 @@ interface StatusReport extends Partial<AccessReport> {
   readonly zone: string
 }
 
+type Step = Fault | Operation
+
+// Internal to the simulator.
+type StorageFault = any
+
 interface Store<V = unknown> extends AsyncDisposable {
   batch<Extra extends { key: string } = BatchAdd, Type extends string = string>(
     operations: readonly (
@@ -936,6 +1197,16 @@ interface Subscription<V = unknown> extends AsyncIterableIterator<ChannelEvent<V
   [Symbol.asyncIterator](): Subscription<V>
   readonly ready: Promise<void>
   return(): Promise<IteratorResult<ChannelEvent<V>>>
+}
+
+interface SwarmOptions {
+  readonly faults: readonly string[]
+  readonly nodes: number
+  readonly oldShare?: number
+  readonly opsPerSecond: number
+  readonly seconds: number
+  readonly seed: number
+  readonly starShare?: number
 }
 
 interface SyncReport {
@@ -1012,9 +1283,28 @@ interface UpdateOptions extends CallOptions {
 
 type Updater<V = unknown> = (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
 
+interface ValueOperation {
+  readonly atMs: number
+  readonly client: string
+  readonly element: string
+  readonly how: 'add' | 'put' | 'remove' | 'set' | 'delete' | 'expire' | 'fill'
+  readonly key: string
+  readonly kind: 'change'
+  readonly loses?: 'request' | 'answer'
+  readonly number: number
+  readonly ttlMs?: number
+}
+
 interface Version {
   readonly origin: OriginId
   readonly time: number
+}
+
+declare class Violation extends Error {
+  constructor(checker: Invariant, finding: string)
+  readonly finding: string
+  readonly id: string
+  readonly rule: string
 }
 
 interface VoterCommands {
@@ -1066,6 +1356,8 @@ interface Written extends Version {
   readonly acks: number
 }
 
+declare function addNode(cluster: Cluster, options?: AddNodeOptions): string
+
 declare const bytes: Codec<Uint8Array>
 
 declare const connect: Connect
@@ -1077,13 +1369,33 @@ declare function createAdapter(
 
 declare function createNode<V = unknown>(options?: NodeOptions<V>): Promise<HearsayNode<V>>
 
+declare function drawPlan(options: SwarmOptions): Plan
+
 declare const json: JsonCodec
+
+declare function killNode(cluster: Cluster, node: string): void
 
 declare const msgpack: JsonCodec
 
 declare function offline<V>(client: Client<V>, options: OfflineOptions<V>): OfflineMirror<V>
 
+declare function parsePlan(text: string): Plan
+
+declare function planOf(scenario: Scenario, seed: number): Plan
+
+declare function planText({ steps, ...head }: Plan): string
+
+declare function run(options: SwarmOptions, watch?: RunWatch): RunResult
+
+declare function runPlan(plan: Plan, watch?: RunWatch): RunResult
+
+declare function simulate<Options extends SimulateOptions = SimulateOptions<SimulatedCluster>>(
+  options: [Options][Options extends unknown ? 0 : never],
+): Promise<SimulateResult>
+
 declare function startCluster(options?: LocalClusterOptions): Promise<LocalCluster>
+
+declare function stopNode(cluster: Cluster, node: string): Promise<void>
 
 declare const string: Codec<string>
 
@@ -1337,6 +1649,44 @@ declare namespace localEntry {
   }
 }
 
+declare namespace simEntry {
+  export {
+    type AddNodeOptions,
+    addNode,
+    type Cluster,
+    type ConvergedOptions,
+    drawPlan,
+    FAULT_FAMILIES,
+    type Fault,
+    type FaultFamily,
+    type FaultStep,
+    killNode,
+    type Operation,
+    type Plan,
+    type PlannedChange,
+    parsePlan,
+    planOf,
+    planText,
+    type RunResult,
+    run,
+    runPlan,
+    SCENARIOS,
+    type Scenario,
+    type SimulatedCluster,
+    type SimulateOptions,
+    type SimulateResult,
+    type Site,
+    type Step,
+    SWARM_DEFAULTS,
+    type SwarmOptions,
+    simulate,
+    stopNode,
+    type TestCluster,
+    type ValueOperation,
+    Violation,
+  }
+}
+
 export type {
   clientEntry,
   keyvEntry,
@@ -1347,6 +1697,7 @@ export type {
   offlineEntry,
   rateLimitEntry,
   sessionEntry,
+  simEntry,
   socketIoEntry,
   yjsEntry,
 }

@@ -4,6 +4,7 @@
  */
 
 import { assertType, expect, expectTypeOf, it } from 'vitest'
+import type * as sim from '../../../sim/index.ts'
 import type * as keyv from '../../../src/adapters/keyv.ts'
 import type * as level from '../../../src/adapters/level.ts'
 import type * as rateLimit from '../../../src/adapters/rate-limit.ts'
@@ -141,4 +142,26 @@ it('accepts a listener of the provider that declares other parameters', () => {
     return provider.on('status', listener)
   }
   expectTypeOf(listen).returns.toEqualTypeOf<CallableFunction>()
+})
+
+it('accepts the options and results of tests that use a local cluster', () => {
+  expectTypeOf<released.localEntry.LocalClusterOptions>().toExtend<local.LocalClusterOptions>()
+  expectTypeOf<Functions<local.LocalCluster>>().toExtend<Functions<released.localEntry.LocalCluster>>()
+  expectTypeOf<Mock<local.TestCluster, released.localEntry.TestCluster>>().toExtend<local.TestCluster>()
+})
+
+it('accepts the options, programs, scenarios and plans of the simulator', () => {
+  expectTypeOf<released.simEntry.SimulateOptions>().toExtend<sim.SimulateOptions>()
+  expectTypeOf<Functions<sim.SimulatedCluster>>().toExtend<Functions<released.simEntry.SimulatedCluster>>()
+  expectTypeOf<released.simEntry.Scenario>().toExtend<sim.Scenario>()
+  expectTypeOf<released.simEntry.Plan>().toExtend<sim.Plan>()
+  expectTypeOf<released.simEntry.SwarmOptions>().toExtend<sim.SwarmOptions>()
+  expectTypeOf<released.simEntry.AddNodeOptions>().toExtend<sim.AddNodeOptions>()
+})
+
+it('keeps the results of the simulator, and requires no new member from mocks of them', () => {
+  expectTypeOf<Awaited<ReturnType<typeof sim.simulate>>>().toExtend<released.simEntry.SimulateResult>()
+  expectTypeOf<ReturnType<typeof sim.runPlan>>().toExtend<released.simEntry.RunResult>()
+  expectTypeOf<Mock<sim.SimulateResult, released.simEntry.SimulateResult>>().toExtend<sim.SimulateResult>()
+  expectTypeOf<Mock<sim.SimulatedCluster, released.simEntry.SimulatedCluster>>().toExtend<sim.SimulatedCluster>()
 })
