@@ -1,6 +1,10 @@
 /**
- * The view hashes that this node has had recently. Its knowledge only grows, so a member whose heartbeat has one of them
- * knew no member, and no write of an ended run, that this node lacks.
+ * Tells whether a peer's heartbeat can be trusted to bound this node's staleness: the rule `view` of `README.md`.
+ *
+ * A node's *view* is its list of members, with the writes that it has of ended runs, and each heartbeat carries a hash of
+ * it. A peer with another view may know a member, and thus writes, that this node has never heard of. The heartbeat
+ * may have been under way while the view changed, so this class remembers the node's latest hashes, not only the current
+ * one. Invariant: a peer that has sent one of them knew no member, and no write of an ended run, that this node lacks.
  */
 
 import type { OriginId } from '../model/origin.ts'
