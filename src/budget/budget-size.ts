@@ -26,7 +26,7 @@ export interface BudgetSize {
 }
 
 /** `limitBytes`: the node's own memory limit, if it has one. `givenBytes`: the option `connectionBytesMax`. */
-export function connectionBudgetBytes(limitBytes: number | undefined, valueBytesMax = 0, givenBytes?: number): number {
+function connectionBudgetBytes(limitBytes: number | undefined, valueBytesMax = 0, givenBytes?: number): number {
   const derivedBytes = limitBytes === undefined ? UNLIMITED_NODE_BYTES : Math.floor(LIMIT_SHARE * limitBytes)
   return Math.max(givenBytes ?? derivedBytes, BUDGET_BYTES_MIN, VALUES_MIN * valueBytesMax)
 }

@@ -9,7 +9,7 @@ import { byNumber, count, listWords, namesOrCount, size } from './words.ts'
 /** Above this share of the heap limit, V8 spends much of its time on garbage collection. */
 export const HEAP_SHARE_HIGH = 0.85
 /** Above this share of the limit or of the backlog's budget, an operator should act. */
-export const MEMORY_SHARE_HIGH = 0.8
+const MEMORY_SHARE_HIGH = 0.8
 /** Eviction keeps a node below this share of the limit, unless too few keys may be evicted. */
 const EVICTING_SHARE_HIGH = 0.98
 

@@ -155,7 +155,7 @@ function listFolder(folder: string, done: (error: SystemError | undefined, names
 }
 
 /** `flags`: as for `fs.open`. */
-export function openFile(
+function openFile(
   path: string,
   flags: number,
   done: (error: SystemError | undefined, file: DiskFile | undefined) => void,

@@ -41,7 +41,7 @@ export async function openFile(disk: Disk, name: string, create: boolean): Promi
   return file
 }
 
-export async function readFile(file: DiskFile, position: number, length: number): Promise<string> {
+async function readFile(file: DiskFile, position: number, length: number): Promise<string> {
   let read: Uint8Array = new Uint8Array(0)
   await call((done) =>
     file.read(position, new Uint8Array(length), (error, bytes) => {

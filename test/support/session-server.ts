@@ -23,7 +23,7 @@ export interface ServerOptions<H extends HostApi = StandaloneHost> {
 }
 
 export const BUDGET_BYTES = 128 * 1024 * 1024
-export const FRAME_BYTES_MAX = 4 * 1024 * 1024
+const FRAME_BYTES_MAX = 4 * 1024 * 1024
 
 export function startServer<H extends HostApi = StandaloneHost>(
   net: MemoryNet,

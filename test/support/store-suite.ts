@@ -1080,7 +1080,7 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
 }
 
 /** Resolves once the condition is true. It is checked initially and after each change of the mirror. */
-export function holds(mirror: Mirror, condition: () => boolean): Promise<void> {
+function holds(mirror: Mirror, condition: () => boolean): Promise<void> {
   return new Promise((resolve) => {
     const check = (): void => {
       if (!condition()) return

@@ -33,7 +33,7 @@ export function numberedFrame(n: number, length: number): Uint8Array {
 }
 
 /** Compares all bytes at once, which is much faster than comparing elements. */
-export function expectFrames(frames: readonly Uint8Array[], expected: readonly Uint8Array[]): void {
+function expectFrames(frames: readonly Uint8Array[], expected: readonly Uint8Array[]): void {
   expect(frames.map((frame) => frame.length)).toEqual(expected.map((frame) => frame.length))
   expect(Buffer.compare(Buffer.concat(frames), Buffer.concat(expected))).toBe(0)
 }

@@ -13,7 +13,7 @@ import type { RemoteWatches } from './remote-watches.ts'
 import type { SessionGuarantees } from './session-guarantees.ts'
 
 /** The mean pause between two attempts. It varies by half, so that the clients of a node do not return together. */
-export const ATTEMPT_EVERY_MS = 5_000
+const ATTEMPT_EVERY_MS = 5_000
 /** The timeout of a test, including its dial. */
 const TEST_MS = 8_000
 /** How long the tested node may take to receive the writes that the client has seen. */

@@ -24,7 +24,7 @@ const WORK_MS_MAX = 3_000
 /** The errors that a call gets because its lease has ended. */
 const ENDS: readonly ErrorCode[] = ['ERR_ABORTED', 'ERR_LEASE_LOST']
 const COMPETITION = { ...STRICT, ...uses('signal', 'timeout', 'leaseMs', 'onNoVoters') }
-export const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
+const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
   acquire: COMPETITION,
   lead: COMPETITION,
   watchLease: { ...STRICT, ...uses('signal') },

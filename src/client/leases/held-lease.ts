@@ -11,7 +11,7 @@ import type { Codec } from '../codecs/codec.ts'
 import type { Lease } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
 
-export const LEASE_CALLS: CallTable<Lease, 'release'> = callTable<Lease, 'release'>('lease.', { save: { ...LENIENT } })
+const LEASE_CALLS: CallTable<Lease, 'release'> = callTable<Lease, 'release'>('lease.', { save: { ...LENIENT } })
 
 export class HeldLease<V> implements Lease<V> {
   readonly name: string

@@ -130,7 +130,7 @@ export function isExpiryOption(option: string): boolean {
  * Converts an expiry argument into a time to live in whole ms, capped at `TTL_MS_MAX`. The result is 0 or less for a
  * time in the past. Throws if the time would overflow in Redis.
  */
-export function ttlOf(unit: string, count: number, name: string, nowMs: number): number {
+function ttlOf(unit: string, count: number, name: string, nowMs: number): number {
   const [unitMs, isMoment] = UNITS[unit] ?? [1, false]
   const ttlMs = count * unitMs - (isMoment ? Math.floor(nowMs) : 0)
   if (Math.abs(count * unitMs) >= TIME_END || nowMs + ttlMs >= TIME_END) throw invalidExpiry(name)

@@ -229,7 +229,7 @@ export function podName(number: number): string {
   return `pod-${number}`
 }
 
-export function hasCaller({ host }: Pod): boolean {
+function hasCaller({ host }: Pod): boolean {
   return CALLER_HOSTS.includes(host)
 }
 

@@ -11,7 +11,7 @@ import { untilEqual } from '../waits.ts'
 import type { Chain } from './chain.ts'
 import type { Machine } from './machine.ts'
 
-export const SALES_AT_ONCE = 100
+const SALES_AT_ONCE = 100
 export const PRICES = 5_000
 export const DOCUMENTS = 1_000
 export const DOCUMENT_BYTES = 3_000
