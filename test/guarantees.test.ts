@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { EXEMPTIONS } from '../sim/oracle/exemptions.ts'
+import { EXEMPTIONS, STATED_EXCEPTIONS } from '../sim/oracle/exemptions.ts'
 import { GUARANTEED } from '../sim/program/user-verdicts.ts'
 import { rules } from '../sim/run/run.ts'
 import { named } from './readme-setup.ts'
@@ -47,6 +47,10 @@ describe('the page of guarantees', () => {
     const stated = named(SECTIONS.get('Assumptions') ?? '', /\(assumptions\.md#([a-z-]+)\)/g)
     const explained = [...new DocPage('docs/assumptions.md').sections().keys()].map(anchorOf)
     expect(stated).toEqual(explained)
+  })
+
+  it.each(Object.entries(STATED_EXCEPTIONS))('states the exemption %s, which strict plans allow', (_, words) => {
+    expect([...SECTIONS.values()].join(' ').replace(/\s+/g, ' ')).toContain(words)
   })
 })
 

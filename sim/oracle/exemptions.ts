@@ -139,6 +139,28 @@ const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
   'writeBelowClockAhead',
 ])
 
+/** The only exemptions of a strict plan, each with the words of `docs/guarantees.md` that state it. */
+export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
+  deathAfterDisturbance: 'A running member can be considered dead',
+  lineTooSlow: 'Timely answers over any line',
+  upkeepWhileIdle: 'idle nodes may still compact its entries',
+  waitForFirstVoters: 'They are answered once the cluster [has voters]',
+  agreedCallAfterCrash: 'Agreed calls can also fail just after a crash',
+  agreedCallAtStoppingNode: 'or on a node that is stopping',
+  shutdownWithoutPeer: 'If no peer takes over its latest writes within three seconds',
+  memberInsertedTwice: 'A member that was added to a set twice can reappear after its removal',
+  contestedExpiry: 'Exact results in races with an expiry',
+  expiriesInOneMs: 'Exact results in races with an expiry',
+  deletedCountShows: "that node's deleted increments can reappear briefly",
+  deletedCountStays: 'or permanently if the deleting node crashes at that moment',
+  misdatedDeviceChange: 'Exact times of offline changes',
+  writeBackAfterInterruption: 'After an interrupted call, or a restart or change of the voters',
+  conditionOnRewrittenValue: '`ifVersion` fails',
+  versionOfMergedValue: 'The version of a merged value [can decrease]',
+  mirrorAtNodeBehind: 'If that node cannot catch up, reads, watches and mirrors [report it and then continue]',
+  unsavedDeviceChange: 'Every change that a [device](offline.md) has saved',
+}
+
 const COUNTER_PREFIX = 'exempt: '
 
 /** The name of the counter that is 1 in a run that needed this exemption. */
@@ -152,10 +174,12 @@ export function isExemptionCounter(name: string): boolean {
 
 export class Exemptions {
   wasWrongClockBelieved: () => boolean = () => false
+  isStrict = false
   readonly #used = new Set<Exemption>()
 
   /** Returns whether the exemption is granted, and records it if so. Call it only if the verdict depends on it. */
   grant(exemption: Exemption, applies = true): boolean {
+    if (this.isStrict && !(exemption in STATED_EXCEPTIONS)) return false
     const isGranted = applies && (!CLOCK_EXEMPTIONS.has(exemption) || this.wasWrongClockBelieved())
     if (isGranted) this.#used.add(exemption)
     return isGranted

@@ -52,34 +52,36 @@ const MORE_MEMORY_AFTER_MS = 10_000
 export const combined: StoryFamily = {
   name: 'combined',
   text: 'Each seed switches features on at random: a memory limit, eviction, expiry, merged values, agreed calls, leases, moving voters, devices, mirrors, messages and cache invalidators. They share the nodes and the faults.',
-  draw(seed) {
-    const world = new World(seed)
-    const features = drawFeatures(world.rng('features'))
-    const usual = usualPlan(world, seed, features)
-    const cast = { names: nodeNames(usual.nodes), fsync: usual.fsync }
-    const steps = [
-      ...usual.steps,
-      ...votingSteps(world, cast, features),
-      ...(features.includes('mergedValues') ? mergingSteps(world.rng('merged values'), usual.clients) : []),
-    ]
-    const plan = planWith({
-      ...usual,
-      features,
-      // Markers then delete and expire even small merged values.
-      ...(features.includes('mergedValues') && { smallValueEntriesMax: anyOf(world.rng('markers'), [0, 2, 256]) }),
-      ...(features.includes('memoryLimit') && { memory: drawMemory(world.rng('memory'), usual.nodes, features) }),
-      steps: features.includes('expiry') ? steps : steps.flatMap(withoutExpiry),
-    })
-    return features.includes('devices') ? forDevices(plan) : plan
-  },
+  draw: (seed) => combinedPlan(seed, drawFeatures(new World(seed).rng('features')), FAULTS),
+}
+
+/** The workloads of these features, under some of these kinds of faults. */
+export function combinedPlan(seed: number, features: readonly Feature[], faults: readonly string[]): Plan {
+  const world = new World(seed)
+  const usual = usualPlan(world, seed, features, faults)
+  const cast = { names: nodeNames(usual.nodes), fsync: usual.fsync }
+  const steps = [
+    ...usual.steps,
+    ...votingSteps(world, cast, features),
+    ...(features.includes('mergedValues') ? mergingSteps(world.rng('merged values'), usual.clients) : []),
+  ]
+  const plan = planWith({
+    ...usual,
+    features,
+    // Markers then delete and expire even small merged values.
+    ...(features.includes('mergedValues') && { smallValueEntriesMax: anyOf(world.rng('markers'), [0, 2, 256]) }),
+    ...(features.includes('memoryLimit') && { memory: drawMemory(world.rng('memory'), usual.nodes, features) }),
+    steps: features.includes('expiry') ? steps : steps.flatMap(withoutExpiry),
+  })
+  return features.includes('devices') ? forDevices(plan) : plan
 }
 
 /** The faults and plain calls of a default run, compressed into `BUSY_MS`. */
-function usualPlan(world: World, seed: number, features: readonly Feature[]): Plan {
+function usualPlan(world: World, seed: number, features: readonly Feature[], kinds: readonly string[]): Plan {
   const nodes = anyOf(world.rng('nodes'), [3, 3, 4, 5])
   // Voters survive only one lost disk, and devices rely on acknowledged writes.
   const needsDisks = hasVoters(features) || features.includes('devices')
-  const faults = FAULTS.filter((kind) => !needsDisks || kind !== 'oldImage')
+  const faults = kinds.filter((kind) => !needsDisks || kind !== 'oldImage')
   const shape = { seed, nodes, seconds: (PACE * BUSY_MS) / 1_000, opsPerSecond: PLAIN_OPS_PER_SECOND / PACE, faults }
   const plan = hastened(drawPlan(shape), PACE)
   const plainSteps = plan.steps.filter(({ kind }) => kind !== 'change')
