@@ -72,8 +72,6 @@ const TEXTS = {
     'agreed calls pause for a minute, because a voter has believed a clock that was far ahead',
   votersReplacedByOperator:
     'a list of voters is not checked, because an operator has given one of its seats to another node',
-  replacementAwaitsOldLeases:
-    'calls wait for a node that has replaced a voter within 78 s of the first list, because another is absent',
   votersNamedApart:
     'nodes disagree about the first voters, because operators named different ones in a run without agreed calls',
   firstVoterAwaitsSeed:

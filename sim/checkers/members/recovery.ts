@@ -6,18 +6,15 @@
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
-import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
-import type { Input, Now } from '../../../src/core/protocol/step.ts'
 import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { isShop } from '../../network/sites.ts'
-import { type Handles, serving } from '../../oracle/checker.ts'
+import { serving } from '../../oracle/checker.ts'
 import { isFarAhead, mayRefuseKey, RIGHT_MS } from '../../oracle/clock-refusals.ts'
 import { fastNodesOf } from '../../oracle/line-delays.ts'
 import { faultsOf } from '../../oracle/planned-faults.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
-import { SIM_EPOCH_MS } from '../../time/world.ts'
 import { calmStalenessMsMax } from '../replicas/staleness.ts'
 import { CALL_MS, isSupported, LAST_CALLS, type LastCall } from './last-calls.ts'
 
@@ -28,8 +25,6 @@ const DOWNLOAD_MS_MAX = 3_600_000
 const RETRY_MS = 2_000
 /** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
 const PAUSE_MS = 65_000
-/** How long the voters of a list wait for the leases of the list that it has replaced. */
-const SILENCE_MS = 78_000
 /** The shares of runs that end without one member, after its shutdown or its crash. */
 const STOPPED_SHARE = 0.25
 const KILLED_SHARE = 0.25
@@ -43,19 +38,10 @@ export class Recovery extends SceneChecker {
   readonly id = 'I45'
   readonly rule =
     'after the last fault, and without an operator, the members are right and each node serves every kind of call that needs no absent member'
-  readonly handles: Handles = { inputs: ['replaceVoter'] }
-  /** The nodes that `voters replace` has named as replacements. */
-  readonly #replacements = new Set<string>()
-  /** When one of them was last seen to wait for old leases. A call that has waited for it then needs its usual time. */
-  #silentReplacementMs = Number.NEGATIVE_INFINITY
   #restarted: SimNode | undefined
   #absent: SimNode | undefined
   /** When the nodes outside the plan's core were last cut off. */
   #cutMs = 0
-
-  stepped(_node: SimNode, _now: Now, input: Input): void {
-    if (input.kind === 'replaceVoter') this.#replacements.add(input.next)
-  }
 
   sample(): void {
     if (this.scene.phase === 'core') this.#cutMs = this.scene.world.nowMs
@@ -249,36 +235,13 @@ export class Recovery extends SceneChecker {
     call.make(node.host, key, end, peer)
   }
 
-  /** Whether a call that began at this time may have to wait for the end of a pause of the voters. */
-  #mayPause({ needs }: LastCall, caller: SimNode, beganMs: number): boolean {
-    return needs === 'voters' && (this.#mayAwaitClockAhead(caller, beganMs) || this.#mayAwaitReplacement())
-  }
-
-  /**
-   * A node that was no voter cannot tell concurrent first lists from `voters set --again`. If it replaces a voter soon
-   * afterwards, it first waits for the leases of the earlier list. That matters only while another voter is absent.
-   */
-  #mayAwaitReplacement(): boolean {
-    const { world } = this.scene
-    const absent = this.#absent
-    if (absent === undefined) return false
-    const isAnySilent = [...serving(this.#present)].some(({ node, replica: { voting } }) => {
-      const isNeeded = voting.isVoter(node.name) && voting.isVoter(absent.name)
-      if (!isNeeded || !this.#replacements.has(node.name)) return false
-      const listAgeMs = SIM_EPOCH_MS + world.nowMs - unixMsFromHlc(voting.election.seats.epoch)
-      return listAgeMs < SILENCE_MS && voting.election.votingIncarnation(node.now().monoMs) === undefined
-    })
-    if (isAnySilent) this.#silentReplacementMs = world.nowMs
-    return this.isExempt('replacementAwaitsOldLeases', world.nowMs < this.#silentReplacementMs + CALL_MS)
-  }
-
   /**
    * Whether a call that began at this time may have met the timestamp ranges of a clock that was far ahead. A voter
    * shortens them only when it reaches the others, so the pause counts from the last fault.
    */
-  #mayAwaitClockAhead(caller: SimNode, beganMs: number): boolean {
+  #mayPause({ needs }: LastCall, caller: SimNode, beganMs: number): boolean {
     const { ledger, machines, nodes, wasAnyClockFarAhead } = this.scene
-    if (!wasAnyClockFarAhead) return false
+    if (needs !== 'voters' || !wasAnyClockFarAhead) return false
     const slowestMs = Math.min(...nodes.map(({ clock }) => clock.offMs))
     const isRecent = beganMs < this.#lastFaultMs + PAUSE_MS
     const isInvolved = ({ name, host }: SimNode): boolean =>

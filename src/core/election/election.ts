@@ -66,7 +66,7 @@ export class Election {
   readonly formerPeers: FormerPeers
   readonly #node: ReplicaContext
   readonly #ports: ReconfigurationPorts
-  readonly #voters = new VoterList()
+  readonly #voters: VoterList
   readonly #ownSeat: OwnSeat
   readonly #mailbox: Mailbox
   readonly #standings: Standings
@@ -91,6 +91,7 @@ export class Election {
   constructor(node: ReplicaContext, parts: ElectionParts) {
     const self = node.options.name
     this.#node = node
+    this.#voters = new VoterList(self)
     this.formerPeers = new FormerPeers(node)
     const mailbox = new Mailbox(node, parts, (from, message, now) => this.#handle(from, message, now))
     this.#mailbox = mailbox

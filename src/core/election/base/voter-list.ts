@@ -37,6 +37,7 @@ export interface Nominee {
 }
 
 export class VoterList {
+  readonly #self: string
   /** Invariant: each change increases the epoch, or gives a seat a later holder. */
   #seats: Seats = NO_SEATS
   /** The previous list, whose leases may not have expired yet. Invariant: its epoch is less than that of `#seats`. */
@@ -48,6 +49,10 @@ export class VoterList {
   /** The voters at the time of the backup that this disk was restored from. Their promises are gone. */
   ofBackup: Seats | undefined
 
+  constructor(self: string) {
+    this.#self = self
+  }
+
   get seats(): Seats {
     return this.#seats
   }
@@ -57,9 +62,8 @@ export class VoterList {
   }
 
   /**
-   * `none`: this node knows no voters. `first`: the cluster's first list, which knows of all leases. `successor`: the
-   * list has replaced another one. Unless that was a reconfiguration, the previous voters may have granted leases that
-   * it does not know.
+   * `none`: this node knows no voters. `successor`: a list with this node has replaced another one. Unless that was a
+   * reconfiguration, the previous voters may have granted leases that it does not know. `first`: any other list.
    */
   get state(): 'none' | 'first' | 'successor' {
     if (this.#seats.epoch === 0) return 'none'
@@ -183,7 +187,9 @@ export class VoterList {
   learned(seats: Seats): boolean {
     const known = this.#seats
     this.#seats = merged(known, seats)
-    if (known.epoch > 0 && known.epoch < this.#seats.epoch && !this.#duplicates(known)) this.#former = known
+    const isReplaced = known.epoch > 0 && known.epoch < this.#seats.epoch && !this.#duplicates(known)
+    // A node outside the list gets a seat only through `voters replace`, which needs voters that have ended their wait.
+    if (isReplaced && this.seatOf(this.#self) !== undefined) this.#former = known
     return this.#seats !== known
   }
 
