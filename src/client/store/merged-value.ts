@@ -56,7 +56,7 @@ const ALL: PartsQuery = { limit: Number.POSITIVE_INFINITY }
 const text = new TextEncoder()
 const NO_BYTES = new Uint8Array(0)
 
-abstract class MergedValue {
+export abstract class MergedValue {
   protected readonly port: ValuesPort
   protected readonly key: string
   protected abstract readonly type: Parts['type']
