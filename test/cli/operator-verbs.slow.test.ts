@@ -164,6 +164,18 @@ describe('leave', () => {
     expect(host.commands).toHaveLength(2)
   })
 
+  const quorum = { exists: true, available: ['n1'], failuresTolerated: 0, isSelfNamed: false }
+
+  it.each([
+    ['a fixed voter', { voters: ['n1'], quorum }, /^hearsay: n1 is a fixed voter.*\n$/],
+    ['an automatic voter', { voters: ['n1'], quorum: { ...quorum, isSelfNamed: true } }, /^$/],
+    ['a member beside fixed voters', { voters: ['n2'], quorum }, /^$/],
+    ['the last data folder', { hasLastDataDir: true }, /^hearsay: .*keep the disk of n1.*\n$/],
+  ])('succeeds, and warns only if the cluster becomes fragile: %s', async (_, status, warning) => {
+    host.pretend(status)
+    expect(await run(['leave', '--url', url])).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) })
+  })
+
   it('advises forgetting a node with a failed disk at another address', async () => {
     host.commandError = new HearsayError('ERR_DISK_FAILED', 'it cannot')
     expect((await run(['leave', '--url', url])).stderr).toContain('`hearsay forget NAME --url OTHER_NODE`')

@@ -19,7 +19,7 @@ import type {
 } from '../protocol/election-message.ts'
 import type { LeaseVote, QuorumReport } from '../protocol/report.ts'
 import { type LeaseInput, machineMsOf, type Now, type OperatorCommand } from '../protocol/step.ts'
-import { FIRST_VOTERS_RISK, onlyVoterAdvice } from './base/advice.ts'
+import { FIRST_VOTERS_RISK, neededVoterAdvice, onlyVoterAdvice } from './base/advice.ts'
 import {
   CONFIGURATION_LEASE,
   type ElectionPorts,
@@ -234,17 +234,29 @@ export class Election {
 
   /** Why this node must not leave the cluster, if its seat prevents that. */
   refusalOfLeave(now: Now): Refusal | undefined {
-    const { self, statusOf } = this.#ports
+    const { self } = this.#ports
     const { names, quorumSize } = this.#voters
     if (!names.includes(self)) return undefined
+    const quorum = this.#quorum(now)
     if (this.#standings.mode.isAutomatic) {
       const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
-      return this.#quorum(now).mayVote ? undefined : { code: 'ERR_NO_MAJORITY', reason }
+      return quorum.mayVote ? undefined : { code: 'ERR_NO_MAJORITY', reason }
     }
-    const others = names.filter((node) => node !== self && statusOf(node) !== undefined)
-    const advice = `give its seat to another member first, with \`hearsay voters replace ${self} MEMBER\`, or let the voters follow the members with \`hearsay voters auto\``
-    const reason = `without the voter ${self} nobody could get a lease: ${advice}`
-    return others.length < quorumSize ? { code: 'ERR_NOT_ALLOWED', reason } : undefined
+    const remaining = quorum.remaining('ready', 'silent')
+    if (remaining.length >= quorumSize) return undefined
+    const missing = names.filter((node) => node !== self && !remaining.includes(node))
+    return { code: 'ERR_NOT_ALLOWED', reason: neededVoterAdvice(self, missing) }
+  }
+
+  /** Whether the other fixed voters will form a quorum once they have recovered, for which they may need this one. */
+  isQuorumRecovering(now: Now): boolean {
+    const remaining = this.#quorum(now).remaining('ready', 'silent', 'recovering')
+    return this.hasFixedSeat && remaining.length >= this.#voters.quorumSize
+  }
+
+  /** Whether the member has announced that it will not return. */
+  isRetiring(name: string, now: Now): boolean {
+    return this.#standings.of(name, now).departure === 'retiring'
   }
 
   /** Announces or cancels a shutdown or leave. A departing node hands over its seat, and accepts no invitation. */
@@ -265,6 +277,10 @@ export class Election {
   /** Whether this node has a seat in an automatic list. */
   get hasMovableSeat(): boolean {
     return this.#standings.mode.isAutomatic && this.#voters.seatOf(this.#ports.self) !== undefined
+  }
+
+  get hasFixedSeat(): boolean {
+    return !this.#standings.mode.isAutomatic && this.#voters.seatOf(this.#ports.self) !== undefined
   }
 
   /** Called when the log has permanently stopped accepting records. */

@@ -7,6 +7,7 @@ import type { Voting } from '../agreement/voting.ts'
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { StoppingRuns } from '../membership/stopping-runs.ts'
 import type { VolatileRuns } from '../membership/volatile-runs.ts'
+import type { OriginId } from '../model/origin.ts'
 import type { StoppingRun } from '../protocol/message.ts'
 import type { Input, Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
@@ -38,7 +39,12 @@ export class Departure {
     this.#parts = parts
     this.#stoppingRuns = new StoppingRuns(context.membership, volatileRuns)
     this.#handOvers = [atLeave, atShutdown]
-    this.#leave = new Leave(context, atLeave, voting.election, this.#stoppingRuns)
+    this.#leave = new Leave(context, {
+      handOver: atLeave,
+      election: voting.election,
+      stoppingRuns: this.#stoppingRuns,
+      volatileRuns,
+    })
     this.#shutdown = new Shutdown(context, atShutdown, voting.election, this.#stoppingRuns)
   }
 
@@ -50,6 +56,10 @@ export class Departure {
   /** Whether this node has forgotten its own run. It must then not start a new one when peers report the same. */
   get isForgotten(): boolean {
     return this.#leave.isForgotten
+  }
+
+  get hasLastDataDir(): boolean {
+    return this.#leave.hasLastDataDir
   }
 
   /** Whether a new write would miss the hand-over. */
@@ -84,6 +94,10 @@ export class Departure {
 
   receiveStopping(runs: readonly StoppingRun[], from: string): void {
     this.#stoppingRuns.receive(runs, from)
+  }
+
+  heardForgotten(runs: readonly OriginId[]): void {
+    this.#leave.heardForgotten(runs)
   }
 
   linked(peer: string): void {

@@ -12,7 +12,14 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
-type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'countersAwait' | 'pastRuns'
+type MemberFacts =
+  | 'members'
+  | 'formerMembers'
+  | 'hasLastDataDir'
+  | 'stalenessFrom'
+  | 'missedMembers'
+  | 'countersAwait'
+  | 'pastRuns'
 type RelayFacts = 'relays' | 'relayedMembers' | 'unreachableMembers' | 'servedPeers'
 type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks' | 'catchUps' | 'keyHistory'
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | RelayFacts | OtherFacts>
@@ -87,6 +94,8 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
         ? []
         : members.blockingStableTime(expectedStableTime, replica.heartbeat, replica.coverage.versionVector),
     members: counts,
+    formerMembers: forgottenRuns.size - (forgottenRuns.of(options.name) === undefined ? 0 : 1),
+    hasLastDataDir: replica.hasLastDataDir,
     stalenessFrom: options.stalenessFrom.length === 0 ? undefined : options.stalenessFrom,
     missedMembers: forgetting.minority.missedRuns.map(nameOf).sort(),
     countersAwait: replica.values.upkeep.holds.endless(members.runs(replica.origin)),

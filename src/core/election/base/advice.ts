@@ -24,6 +24,20 @@ export function onlyVoterAdvice(voter: string): string {
   return `${voter} is the only voter, and must return with its disk; automatic voters shrink to one when nodes stop one after the other, which three fixed voters avoid`
 }
 
+/** For a fixed voter that may not leave. Its own seat cannot be replaced while the `missing` voters do not answer. */
+export function neededVoterAdvice(voter: string, missing: readonly string[]): string {
+  const what = `without the voter ${voter} nobody could get a lease`
+  const [first] = missing
+  if (first === undefined) return `${what}: let the voters follow the members first, with \`hearsay voters auto\``
+  const why = `${firstFew(missing)} cannot vote or will not stay`
+  return `${what}, because ${why}: try again when \`hearsay doctor\` finds all voters, or first run \`hearsay voters replace ${first} MEMBER\``
+}
+
+/** For a fixed voter that leaves. */
+export function emptySeatAdvice(voter: string): string {
+  return `${voter} is a fixed voter, and without it one more failure may stop leases and agreed calls; bring back a node with its name, or run \`hearsay voters replace ${voter} MEMBER\` at another node`
+}
+
 const LISTED_MAX = 3
 
 /** `a, b, c and 4 more`. A long error is truncated on its way to a client, and must not lose the warning at its end. */

@@ -14,11 +14,13 @@ const SET_AGAIN_ADVICE = `if this lasts, most voters may have lost their disks: 
 export class Quorum {
   readonly #ports: ElectionPorts
   readonly #standings: Standings
+  readonly #now: Now
   readonly #byVoter: ReadonlyMap<string, Availability>
 
   constructor(ports: ElectionPorts, standings: Standings, now: Now) {
     this.#ports = ports
     this.#standings = standings
+    this.#now = now
     const availabilityOf = (voter: string): Availability =>
       isReachable(ports, voter) ? standings.of(voter, now).vote : 'unreachable'
     this.#byVoter = new Map(ports.voters.names.map((voter) => [voter, availabilityOf(voter)]))
@@ -35,6 +37,12 @@ export class Quorum {
 
   voters(...states: readonly Availability[]): readonly string[] {
     return [...this.#byVoter].filter(([, state]) => states.includes(state)).map(([voter]) => voter)
+  }
+
+  /** Like `voters`, but without this node and the voters that are shutting down or leaving. */
+  remaining(...states: readonly Availability[]): readonly string[] {
+    const isStaying = (voter: string): boolean => this.#standings.of(voter, this.#now).departure === 'staying'
+    return this.voters(...states).filter((voter) => voter !== this.#ports.self && isStaying(voter))
   }
 
   get report(): QuorumReport {
