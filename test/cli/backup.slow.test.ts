@@ -52,7 +52,7 @@ describe('hearsay backup', () => {
     const file = join(newFolder(), 'a.backup')
     const { code, stdout } = await run(['backup', node.url, file])
     expect(code).toBe(0)
-    expect(stdout).toEqual(expect.stringMatching(/^backed up ws:.* to .*a\.backup: [\d,]+ bytes\n$/))
+    expect(stdout).toEqual(expect.stringMatching(/^backed up ws:.* \(200 keys\) to .*a\.backup: [\d,]+ bytes\n$/))
     expect(await run(['log', 'verify', file])).toMatchObject({ code: 0, stdout: expect.stringMatching(/^intact: /) })
     const before = node.status()
     const expiresAt = (await node.getEntry('soon'))?.expiresAt
@@ -91,7 +91,7 @@ describe('hearsay backup', () => {
     const { fingerprint } = node.status()
     await node.close()
     const names = readdirSync(dataDir)
-    expect(await run(['backup', dataDir, file, '--json'])).toMatchObject({ code: 0 })
+    expect(JSON.parse((await run(['backup', dataDir, file, '--json'])).stdout)).toMatchObject({ keys: KEYS })
     expect(readdirSync(dataDir)).toEqual(names)
     const again = await startNode({ cluster: 'shop', dataDir: await restored(file) })
     expect(again.status().fingerprint).toBe(fingerprint)
@@ -214,7 +214,7 @@ describe('hearsay backup', () => {
     const missing = async (source: string): Promise<void> => {
       const file = join(newFolder(), 'a.backup')
       expect(await run(['backup', source, file])).toEqual(
-        ends(0, /^hearsay: 29 entries .* are not in this backup\. .*\n$/),
+        ends(0, /^hearsay: 29 entries .* are not in this backup\. .*\n$/m),
       )
       const { stdout } = await run(['backup', source, file, '--force', '--json'])
       expect(JSON.parse(stdout)).toMatchObject({ missing: 29 })

@@ -23,7 +23,7 @@ describe('with HEARSAY_URL', () => {
   })
 
   it('backup needs only a file', async () => {
-    expect((await run(['backup', join(newFolder(), 'file')], { env })).stdout).toMatch(/^backed up a to /)
+    expect((await run(['backup', join(newFolder(), 'file')], { env })).stdout).toMatch(/^backed up a \(\d+ keys?\) to /)
   })
 
   it('backup does not mistake a source for the file', async () => {

@@ -1,0 +1,28 @@
+/**
+ * What a status says about whether its node is separated from its cluster. The node uses it for its own warnings, and
+ * the command for the reports of any version.
+ */
+
+import type { StatusReport } from './report.ts'
+
+/** Whether the node's seeds promise a cluster that it has never been part of, as after a boot without its volume. */
+export function isStray(status: StatusReport): boolean {
+  const { unmetSeeds, formerMembers = 0 } = status
+  return unmetSeeds !== undefined || (isAloneDespiteSeeds(status) && formerMembers === 0)
+}
+
+/** Why other nodes may have writes that cannot reach this one. The reason continues a sentence about the node. */
+export function whyCutOff(status: StatusReport): string | undefined {
+  if (isStray(status) || status.refusal !== undefined) return 'has not reached its cluster'
+  if (isAloneDespiteSeeds(status)) return 'reaches none of its seeds'
+  return missingCount(status) >= status.members.alive ? 'does not reach a majority of its members' : undefined
+}
+
+function isAloneDespiteSeeds(status: StatusReport): boolean {
+  const { members, silentSeeds = [] } = status
+  return members.alive + missingCount(status) === 1 && silentSeeds.length > 0
+}
+
+function missingCount({ members: { suspect, dead, left } }: StatusReport): number {
+  return suspect + dead + left
+}

@@ -1,0 +1,92 @@
+/** `hearsay backup` and `hearsay export` keep the files that a slip would destroy, and replace all others. */
+
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import type { HearsayNode } from '../../src/node/create-node.ts'
+import { newFolder } from '../platform/folders.ts'
+import { eventually } from '../support/nodes.ts'
+import { ends, run, startNode } from './command.ts'
+import { startStandaloneNode } from './standalone-node.ts'
+
+const GOOD = 'last night\n'.repeat(1_000)
+
+function goodFile(): string {
+  const file = join(newFolder(), 'nightly')
+  writeFileSync(file, GOOD)
+  return file
+}
+
+/** An empty node whose only seed has stopped. */
+async function strayNode(): Promise<HearsayNode> {
+  const seed = await startNode({ name: 'seed' })
+  await seed.close()
+  return startNode({ seeds: [seed.url], joinTimeoutMs: 100 })
+}
+
+describe.each([
+  ['backup', (file: string) => ['backup', file, '--force']],
+  ['export', (file: string) => ['export', '--out', file]],
+])('%s', (_, words) => {
+  const write = (file: string, { url }: HearsayNode) => run([...words(file), '--url', url])
+
+  it('keeps a larger file if the node has no keys and has not reached its cluster', async () => {
+    const file = goodFile()
+    expect(await write(file, await strayNode())).toEqual(ends(4, 'was not replaced, because a has no keys'))
+    expect(readFileSync(file, 'utf8')).toBe(GOOD)
+  })
+
+  it('only warns if that node writes a new file, or has keys', async () => {
+    const node = await strayNode()
+    const warns = ends(0, 'may be incomplete, because a has not reached its cluster')
+    expect(await write(join(newFolder(), 'new'), node)).toEqual(warns)
+    await node.put('k', 1)
+    expect(await write(goodFile(), node)).toEqual(warns)
+  })
+
+  it('empties the file of a drained node whose only seed has left the cluster', async () => {
+    const seed = await startNode({ name: 'seed' })
+    const node = await startNode({ seeds: [seed.url] })
+    await seed.leave()
+    await eventually(() => node.status().silentSeeds?.length === 1)
+    expect(await write(goodFile(), node)).toEqual(ends(0, /nightly is now (an )?empty/))
+  })
+
+  it('writes no file that a node would take for part of its log', async () => {
+    const dataDir = newFolder()
+    const node = await startNode({ dataDir })
+    const paths = ['00000001.log', '20270103.checkpoint', 'LOCK'].map((name) => join(dataDir, name))
+    if (process.platform !== 'win32') {
+      const link = join(newFolder(), 'link')
+      symlinkSync(join(dataDir, '00000001.log'), link)
+      paths.push(link)
+    }
+    for (const path of paths) expect(await write(path, node)).toEqual(ends(2, 'part of a log'))
+    expect(await write(join(dataDir, 'nightly'), node)).toMatchObject({ code: 0 })
+  })
+})
+
+it('backup replaces backups that are named like files of a log', async () => {
+  const { url } = await startNode()
+  const folder = join(newFolder(), 'backups')
+  mkdirSync(folder)
+  const names = ['00000001.checkpoint', '00000001.log', '20270103.checkpoint']
+  for (const name of [...names, ...names])
+    expect(await run(['backup', url, join(folder, name), '--force'])).toMatchObject({ code: 0, stderr: '' })
+})
+
+it('a node that may be cut off logs a warning for the backup of a program', async () => {
+  const node = await strayNode()
+  for await (const chunk of node.backup()) expect(chunk.length).toBeGreaterThan(0)
+  const texts = node.history().events.map(({ text }) => text)
+  expect(texts).toContain('This node has not reached its cluster, so its backup may be incomplete')
+})
+
+it('export judges a node by its status once it serves, not by the one during its start', async () => {
+  const { host, url } = await startStandaloneNode()
+  const serving = host.status()
+  const statuses = [{ ...serving, state: 'joining' as const, unmetSeeds: 'n2:7070 (no answer yet)' }]
+  host.status = () => statuses.shift() ?? serving
+  expect(await run(['export', '--out', goodFile(), '--url', url])).toEqual(ends(0, /^hearsay: no key matches/))
+  expect(statuses).toEqual([])
+})
