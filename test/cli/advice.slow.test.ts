@@ -81,6 +81,21 @@ it('serve advises keeping a folder that may have the only copy of a write', () =
   expect(serve.hints?.ERR_LOG_FOREIGN).toContain('do not empty')
 })
 
+it.each(['ERR_NAME_IN_USE', 'ERR_LOG_FOREIGN'] as const)(
+  'the first command in the hint of %s joins no cluster',
+  async (code) => {
+    const dataDir = newFolder()
+    const original = await startNode({ dataDir })
+    await startNode({ name: 'b', seeds: [original.url] })
+    await expect.poll(() => original.members().length).toBe(2)
+    await original.close()
+    const values: Readonly<Record<string, string>> = { FOLDER: dataDir, NEW_FOLDER: newFolder(), NEW_CLUSTER: 'copy' }
+    const [, command = ''] = /`hearsay (.*?)`/.exec(serve.hints?.[code] ?? '') ?? []
+    const restored = await run(command.split(' ').map((word) => values[word] ?? word))
+    expect(restored).toMatchObject({ code: 0, stdout: expect.stringContaining('of cluster copy'), stderr: '' })
+  },
+)
+
 it('forget warns only on the minority side of a partition', async () => {
   const cluster = await startCluster({ nodes: 3 })
   onTestFinished(() => cluster.close())
