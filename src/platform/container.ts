@@ -2,8 +2,12 @@
 
 import type { Timers } from '../core/ports.ts'
 import { CgroupLimits } from './cgroup-limits.ts'
-import { type ContainerSize, containerSize } from './memory.ts'
+import { systemClock } from './clock.ts'
+import { type ContainerSize, containerSize, reportedLimitBytes } from './memory.ts'
 import { followText } from './text-file.ts'
+
+/** A poll that has taken this long reads the remaining files without blocking the event loop. */
+const BLOCKING_MS_MAX = 2
 
 export class Container {
   readonly #limits = new CgroupLimits()
@@ -15,8 +19,11 @@ export class Container {
    */
   follow(timers: Timers, resized: (availableBytes: number) => void): () => void {
     const read = async (): Promise<string> => {
-      await this.#limits.refresh()
-      return String(containerSize(this.#limits.latest).availableBytes)
+      const blockingEndMs = systemClock.monoMs() + BLOCKING_MS_MAX
+      // Node.js always blocks while it reads /sys. If that is slow, as in some sandboxes, no time is left for our reads.
+      const reportedBytes = reportedLimitBytes()
+      await this.#limits.refresh(blockingEndMs)
+      return String(containerSize(this.#limits.latest, reportedBytes).availableBytes)
     }
     return followText(String(this.initialSize.availableBytes), read, timers, (text) => {
       if (typeof text === 'string') resized(Number(text))

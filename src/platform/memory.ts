@@ -31,9 +31,12 @@ export interface ContainerSize {
   readonly hardBytes: number
 }
 
-export function containerSize(limits: LimitValues): ContainerSize {
-  // Node.js also knows limits other than cgroups. Without any it reports 0, `undefined` or a huge number.
-  const reportedBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY
+/** Node.js also knows limits other than cgroups. Without any it reports 0, `undefined` or a huge number. */
+export function reportedLimitBytes(): number {
+  return process.constrainedMemory() || Number.POSITIVE_INFINITY
+}
+
+export function containerSize(limits: LimitValues, reportedBytes: number = reportedLimitBytes()): ContainerSize {
   const isHard = reportedBytes < limits.highBytes && !limits.softBytes.includes(reportedBytes)
   const hardBytes = Math.min(limits.hardBytes, isHard ? reportedBytes : Number.POSITIVE_INFINITY, totalmem())
   return { availableBytes: Math.min(hardBytes, limits.highBytes), hardBytes }

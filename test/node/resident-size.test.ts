@@ -1,6 +1,6 @@
 /** The resident size is measured rarely, but never too late to notice a shortage. */
 
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { lazyResidentBytes } from '../../src/node/resident-size.ts'
 
 const MIB = 2 ** 20
@@ -31,6 +31,15 @@ it('is measured every few seconds with gigabytes free', () => {
 
 it('is measured each time in a small container', () => {
   expect(run(512, 0).measurements).toBe(1_000)
+})
+
+it('is measured once for the parts of one check', () => {
+  const residentBytes = vi.fn(() => 100 * MIB)
+  const memory = { availableBytes: () => 512 * MIB, residentBytes, storeBytes: () => 0 }
+  let nowMs = 0
+  const read = lazyResidentBytes(memory, { monoMs: () => nowMs })
+  for (; nowMs < 0.5; nowMs += 0.1) expect(read()).toBe(100 * MIB)
+  expect(residentBytes).toHaveBeenCalledOnce()
 })
 
 it('is exact once a fast growth has left less than 512 MiB', () => {
