@@ -61,7 +61,7 @@ export class LinkLists {
   tick(relays: readonly string[], nowMs: number): void {
     for (const [peer, { untilMs }] of this.#received) if (nowMs >= untilMs) this.#drop(peer)
     const readers = this.#readers(relays)
-    this.#withdraw([...this.#sent.keys()].filter((peer) => !readers.has(peer)))
+    if (this.#sent.size > 0) this.#withdraw([...this.#sent.keys()].filter((peer) => !readers.has(peer)))
     if (readers.size > 0) this.#announce([...readers], relays, nowMs)
   }
 

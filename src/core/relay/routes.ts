@@ -94,6 +94,25 @@ export class Routes {
   }
 
   tick(nowMs: number): void {
+    if (!this.#staysFullyLinked) this.#updateRelays(nowMs)
+    this.linkLists.tick(this.relays, nowMs)
+  }
+
+  /** Whether no link is missing, now or at the previous tick. There are no relays then, and none to choose. */
+  get #staysFullyLinked(): boolean {
+    const { linked, options } = this.#context
+    if (this.#wantedSinceMs.size > 0 || this.#neededUntilMs.size > 0 || isDialOnly(options)) return false
+    for (const name of this.#expected) if (!linked.has(name)) return false
+    return true
+  }
+
+  /** The members to which this node should have links. */
+  get #expected(): Iterable<string> {
+    const { topology } = this.#context.membership
+    return topology.isMesh ? topology.watched : topology.names
+  }
+
+  #updateRelays(nowMs: number): void {
     const unlinked = this.#findUnlinked(nowMs)
     // Nobody gossips with a dial-only node at random, so it always needs a relay.
     const needsRelay = unlinked.size > 0 || isDialOnly(this.#context.options)
@@ -101,19 +120,16 @@ export class Routes {
     this.unreachable = new Set([...unlinked].filter((name) => this.relayTo(name) === undefined))
     const isDependent = this.relays.length > 0 && this.served.size === 0
     this.#dependentSinceMs = isDependent ? (this.#dependentSinceMs ?? nowMs) : undefined
-    this.linkLists.tick(this.relays, nowMs)
   }
 
   #findUnlinked(nowMs: number): Set<string> {
     const { linked, membership } = this.#context
-    const { topology, members } = membership
     for (const [name, untilMs] of this.#neededUntilMs)
       if (nowMs >= untilMs || linked.has(name)) this.#neededUntilMs.delete(name)
-    const expected = topology.isMesh ? topology.watched : topology.names
     const wantedSinceMs = new Map<string, number>()
     const unlinked = new Set<string>()
-    for (const name of [...expected, ...this.#neededUntilMs.keys()]) {
-      if (linked.has(name) || !isKnownAlive(members.get(name))) continue
+    for (const name of [...this.#expected, ...this.#neededUntilMs.keys()]) {
+      if (linked.has(name) || !isKnownAlive(membership.members.get(name))) continue
       const sinceMs = this.#wantedSinceMs.get(name) ?? nowMs
       wantedSinceMs.set(name, sinceMs)
       if (nowMs - sinceMs >= LINK_WITHIN_MS) unlinked.add(name)

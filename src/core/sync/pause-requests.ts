@@ -46,6 +46,8 @@ export class PauseRequests {
     if (this.#paused.size > 0) state.keylessWritesMonoMs = nowMs
     if (!isExchanging) {
       this.#dueMs = undefined
+      // Only peers with dropped pushes are paused, and `clear` allocates even if there is nothing to remove.
+      if (this.#droppedBytes.size === 0) return
       this.#droppedBytes.clear()
       this.#paused.clear()
       return
