@@ -49,7 +49,16 @@ export const FLAGS = {
   presses: { type: 'number', default: 200, describe: 'text: key presses of each writer' },
   nodes: { type: 'string', default: '10,20,40', describe: 'gossip: numbers of simulated nodes' },
   shops: { type: 'string', default: '6', describe: 'sites: numbers of shops' },
-  'idle-ms': { type: 'number', default: 30_000, describe: 'sites: how long idle nodes are measured, ms; peers: 2,000' },
+  'idle-ms': {
+    type: 'number',
+    default: 30_000,
+    describe: 'sites: how long idle nodes are measured, ms; peers: 60,000',
+  },
+  'rest-ms': {
+    type: 'number',
+    default: 180_000,
+    describe: 'peers: pause between filling a store and its idle rows, ms',
+  },
   orders: { type: 'number', default: 8_000, describe: 'sites: values of about 500 bytes in a backlog' },
   parts: { type: 'string', default: 'puts,start', describe: 'log: parts to run' },
   stores: { type: 'string', describe: 'peers: only some of embedded,client,etcd,nats,valkey' },

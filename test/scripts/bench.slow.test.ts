@@ -17,7 +17,7 @@ const TINY = [
   ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
   ['--users', '500', '--warm-up-requests', '5', '--letters', '200', '--typists', '1,2', '--presses', '3'],
-  ['--stores', 'embedded,client', '--warm-up-ms', '5', '--idle-ms', '5', '--watchers', '3'],
+  ['--stores', 'embedded,client', '--warm-up-ms', '5', '--rest-ms', '5', '--idle-ms', '5', '--watchers', '3'],
 ].flat()
 
 const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
@@ -69,7 +69,6 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
       }),
   get: ['getSync, bytes', 'get, bytes', 'mirror get, bytes', 'getSync, json', 'get, json'],
   peers: [
-    ...['idle CPU of a node, client', 'idle memory of a node, client'],
     ...['gets, 64 callers', 'majority puts, 64 callers', 'lone compare-and-swap'].flatMap(inBothVariants),
     ...['scan of 1,000 keys', 'a write reaches 3 watchers'].flatMap(inBothVariants),
     'gap in writes after a kill, client',
@@ -77,6 +76,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
       ...inBothVariants(`30 ms, at the leader: ${what}`),
       `30 ms, at a follower: ${what}, client`,
     ]),
+    ...['CPU', 'memory', 'private memory'].map((cost) => `idle ${cost} of a node, client`),
   ],
   heap: ['resident set'],
   client: ['get, 1 in flight', 'get, 3 in flight', 'put, 1 in flight', 'put, 3 in flight'],
@@ -133,12 +133,13 @@ describe('npm run bench', () => {
   })
 
   it.runIf(process.platform === 'linux')('peers says how to install a missing store, and measures the others', () => {
-    const choice = ['--stores', 'embedded,etcd', '--rows', 'put', '--peers-dir', scratchFolder()]
+    const choice = ['--stores', 'embedded,etcd', '--rows', 'put,idle', '--peers-dir', scratchFolder()]
     const sizes = ['--rounds', '1', '--round-ms', '5', '--warm-up-ms', '5', '--keys', '10']
-    const { status, stdout } = runBench('peers', ...choice, ...sizes)
+    const { status, stdout } = runBench('peers', ...choice, ...sizes, '--rest-ms', '5', '--idle-ms', '5')
     expect(status, stdout).toBe(0)
     expect(stdout).toMatch(/SKIPPED: etcd\..*npm install .*etcd3@\d/)
-    expect(stdout).toMatch(/unit +embedded\nmajority puts, 64 callers +calls\/s +\d/)
+    expect(stdout).toMatch(/unit +embedded +bare Node\.js\nmajority puts, 64 callers +calls\/s +\d/)
+    expect(stdout).toMatch(/idle private memory of a node +MiB +– +\d/)
   })
 
   it('says which benchmark has replaced agreed', () => {

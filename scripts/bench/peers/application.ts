@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { Scope } from '../../support/scope.ts'
 import { until } from '../../support/until.ts'
-import { fill } from './contents.ts'
-import { chosenRows } from './rows.ts'
+import { checkValue, fill, STOCK } from './contents.ts'
+import { chosenWorkloads } from './rows.ts'
 import { type Driver, type Member, WAIT_MS } from './store.ts'
 import { STORES, type StoreName } from './stores/list.ts'
 import type { Reading, Setup, Trial } from './trial.ts'
@@ -20,8 +20,15 @@ export async function open(store: StoreName, given: Setup): Promise<void> {
   await fill(await trialIn(scope))
 }
 
+/** Keeps an idle client connected until this process ends. */
+export async function stayConnected(): Promise<void> {
+  const { kv } = await trialIn(new Scope())
+  // Some clients connect only at their first call.
+  checkValue(await kv.get(`${STOCK}0`), 0)
+}
+
 export async function measure(what: string): Promise<Reading> {
-  const row = chosenRows(setup.options).find((row) => row.what === what)
+  const row = chosenWorkloads(setup.options).find((row) => row.what === what)
   assert.ok(row)
   await using scope = new Scope()
   return await row.run(await trialIn(scope, row.isAtFollower))

@@ -1,12 +1,11 @@
 /** Presents the readings as tables with a column for each store, and as pairs for `--json`. */
 
 import { aligned, figure, type Row, spread } from '../rounds.ts'
-import type { Column } from './columns.ts'
+import type { Results } from './columns.ts'
 import type { PeerRow } from './rows.ts'
-import { STORES } from './stores/list.ts'
 import type { Reading } from './trial.ts'
 
-export function tablesOf(rows: readonly PeerRow[], columns: readonly Column[]): string {
+export function tablesOf(rows: readonly PeerRow[], columns: readonly Results[]): string {
   const titles = columns.map(({ title }) => title)
   const cellsOf = (row: PeerRow, field: keyof Reading): string[] =>
     columns.map((column) => figure(spread(roundsOf(column, row, field))))
@@ -20,11 +19,12 @@ export function tablesOf(rows: readonly PeerRow[], columns: readonly Column[]): 
   return `${figures}\n\n${aligned([["the application's share of CPU, %", ...titles], ...shares])}`
 }
 
-/** Pairs each column of hearsay with each peer. */
-export function pairsOf(rows: readonly PeerRow[], columns: readonly Column[]): Row[] {
-  const peers = columns.filter(({ store }) => STORES[store].requirements !== undefined)
+/** Pairs each column of hearsay with each peer that has the row. */
+export function pairsOf(rows: readonly PeerRow[], columns: readonly Results[]): Row[] {
   return rows.flatMap((row) => {
-    const ours = columns.filter((column) => !peers.includes(column) && column.readings.has(row))
+    const measured = columns.filter(({ readings }) => readings.has(row))
+    const peers = measured.filter(({ isPeer }) => isPeer)
+    const ours = measured.filter(({ isPeer }) => !isPeer)
     return ours.flatMap((column): Row[] => {
       const own = { what: `${row.what}, ${column.title}`, unit: row.unit, ours: roundsOf(column, row, 'figure') }
       if (peers.length === 0) return [{ ...own, bare: [] }]
@@ -33,6 +33,6 @@ export function pairsOf(rows: readonly PeerRow[], columns: readonly Column[]): R
   })
 }
 
-function roundsOf({ readings }: Column, row: PeerRow, field: keyof Reading): number[] {
+function roundsOf({ readings }: Results, row: PeerRow, field: keyof Reading): number[] {
   return readings.get(row)?.flatMap((reading) => reading[field] ?? []) ?? []
 }

@@ -3,7 +3,7 @@
 import type { BenchOptions } from '../options.ts'
 import { gapAfterKill } from './failover.ts'
 import { CALLERS, type Reading, ROUND_TRIP_MS, type Trial } from './trial.ts'
-import { fanOut, gets, idleCpu, idleMemory, lonePut, loneSwap, puts, scan } from './workloads.ts'
+import { fanOut, gets, lonePut, loneSwap, puts, scan } from './workloads.ts'
 
 /** The names in `--rows`. */
 export const GROUPS = ['idle', 'get', 'put', 'swap', 'scan', 'watch', 'kill', 'distant'] as const
@@ -13,19 +13,26 @@ export interface PeerRow {
   readonly group: Group
   readonly what: string
   readonly unit: string
+}
+
+/** A row that the application measures. */
+export interface Workload extends PeerRow {
   /** By default, the application is at the site of the leader. */
   readonly isAtFollower?: boolean
   run(trial: Trial): Promise<Reading>
 }
 
-export function chosenRows({ rows, keys, watchers }: BenchOptions): PeerRow[] {
-  const distant = (what: string, run: PeerRow['run']): PeerRow[] => [
+export function isChosen(group: Group, { rows }: BenchOptions): boolean {
+  return rows?.split(',').includes(group) ?? true
+}
+
+export function chosenWorkloads(options: BenchOptions): Workload[] {
+  const { keys, watchers } = options
+  const distant = (what: string, run: Workload['run']): Workload[] => [
     { group: 'distant', what: `${ROUND_TRIP_MS} ms, at the leader: ${what}`, unit: 'ms', run },
     { group: 'distant', what: `${ROUND_TRIP_MS} ms, at a follower: ${what}`, unit: 'ms', run, isAtFollower: true },
   ]
-  const all: PeerRow[] = [
-    { group: 'idle', what: 'idle CPU of a node', unit: 'ms per second', run: idleCpu },
-    { group: 'idle', what: 'idle memory of a node', unit: 'MiB', run: idleMemory },
+  const all: Workload[] = [
     { group: 'get', what: `gets, ${CALLERS} callers`, unit: 'calls/s', run: gets },
     { group: 'put', what: `majority puts, ${CALLERS} callers`, unit: 'calls/s', run: puts },
     { group: 'swap', what: 'lone compare-and-swap', unit: 'ms', run: loneSwap },
@@ -41,5 +48,5 @@ export function chosenRows({ rows, keys, watchers }: BenchOptions): PeerRow[] {
     ...distant('compare-and-swap', loneSwap),
     ...distant('a write reaches a watcher', (trial) => fanOut(trial, 1)),
   ]
-  return all.filter(({ group }) => rows?.split(',').includes(group) ?? true)
+  return all.filter(({ group }) => isChosen(group, options))
 }

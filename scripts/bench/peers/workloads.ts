@@ -1,13 +1,11 @@
 /** The workloads of a healthy cluster. Each rejects if the store returns a wrong result. */
 
 import assert from 'node:assert/strict'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { inLanes } from '../../support/lanes.ts'
 import { callsPerSecond } from '../rounds.ts'
 import { checkReplicated, checkValue, containsAll, STOCK, stockSerials, valueFor } from './contents.ts'
 import type { Token, Value } from './store.ts'
 import { latency, type Reading, ROUND_TRIP_MS, type Trial, throughput } from './trial.ts'
-import { cpuMsOf, memoryMiBOf } from './usage.ts'
 
 const KEYS_PER_WRITER = 4
 const CONNECT_LANES = 20
@@ -16,25 +14,6 @@ const WARM_UP_SWAPPERS = 8
 const READ_STRIDE = 4_999
 
 let lastSerial = 0
-
-export async function idleCpu({ cluster, kv, options, serverPids }: Trial): Promise<Reading> {
-  // Some clients connect only at their first call.
-  checkValue(await kv.get(`${STOCK}0`), 0)
-  // Garbage collection and compaction continue after the cluster has been filled.
-  await sleep(options.idleMs)
-  const beforeMs = cpuMsOf(serverPids)
-  const startMs = performance.now()
-  await sleep(options.idleMs)
-  const msPerSecond = (1_000 * (cpuMsOf(serverPids) - beforeMs)) / (performance.now() - startMs)
-  return { figure: msPerSecond / cluster.members.length }
-}
-
-/** A sentinel shares the pages of its program with the server beside it, so they count once. */
-export async function idleMemory({ cluster: { members }, serverPids }: Trial): Promise<Reading> {
-  const membersMiB = memoryMiBOf(serverPids.slice(0, members.length), 'VmRSS')
-  const sentinelsMiB = memoryMiBOf(serverPids.slice(members.length), 'RssAnon')
-  return { figure: (membersMiB + sentinelsMiB) / members.length }
-}
 
 export function gets(trial: Trial): Promise<Reading> {
   let position = 0

@@ -38,7 +38,7 @@ interface Client {
 export const etcd: Store = {
   requirements: {
     program: PROGRAM,
-    versionMin: '3.5',
+    versionMin: '3.4',
     advice: (home) => `download it from https://github.com/etcd-io/etcd/releases to ${join(home, 'bin')}`,
     packages: { etcd3: '1.1.2' },
   },
