@@ -18,6 +18,13 @@ import { type DiskFailure, type DiskFault, type DiskVerb, StandingFault } from '
 /** What a crash loses: nothing (`none`), as when a process is killed, or `unsynced` changes, as in a power loss. */
 export type TailLoss = 'none' | 'unsynced'
 
+/**
+ * How another program may harm a file. `rotated`: renamed, and replaced by an empty file. `copied`: replaced by a copy,
+ * which lacks all later writes.
+ */
+export const FILE_LOSS_KINDS = ['deleted', 'renamed', 'rotated', 'copied', 'emptied', 'halved'] as const
+export type FileLossKind = (typeof FILE_LOSS_KINDS)[number]
+
 /** A position in a file. */
 interface Stretch {
   readonly name: string
@@ -131,6 +138,21 @@ export class SimDisk {
   cut(name: string, size: number): void {
     this.isDamaged = true
     this.#folder.get(name)?.cut(size)
+  }
+
+  /** Another program removes a file or its contents, durably. A process that has it open can still write to it. */
+  lose(name: string, how: FileLossKind): void {
+    const file = this.#folder.get(name)
+    if (file === undefined) return
+    if (how === 'renamed' || how === 'rotated') this.#folder.set(`${name}.1`, file)
+    if (how === 'renamed' || how === 'deleted') this.#folder.delete(name)
+    else if (how === 'rotated') this.#folder.set(name, new FileBytes())
+    else if (how === 'copied') this.#folder.set(name, new FileBytes(file.read(0, file.size)))
+    else {
+      file.truncate(how === 'emptied' ? 0 : Math.floor(file.usedBytes / 2))
+      file.sync()
+    }
+    this.syncNames()
   }
 
   /**

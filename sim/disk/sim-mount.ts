@@ -4,7 +4,7 @@
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
-import type { Disk, DiskFile, DiskUsage, Done, SystemError } from '../../src/core/ports.ts'
+import type { Disk, DiskFile, DiskUsage, Done, ExpectedFile, FileState, SystemError } from '../../src/core/ports.ts'
 import { bytesOf, FileBytes } from './file-bytes.ts'
 import { type DelayRange, type DiskClock, OperationQueue } from './operation-queue.ts'
 import { type DiskFailure, type DiskVerb, systemError } from './standing-fault.ts'
@@ -15,6 +15,7 @@ const SYNC_MS: DelayRange = [0.2, 5]
 /** The functions of the disk that a mount uses. */
 interface MountedDisk {
   readonly syncSlowerMs: number
+  readonly isDamaged: boolean
   names(): readonly string[]
   find(name: string): FileBytes | undefined
   changeNames(change: (folder: Map<string, FileBytes>) => void): void
@@ -98,6 +99,17 @@ export class SimMount implements Disk {
 
   usage(done: (error: SystemError | undefined, usage: DiskUsage | undefined) => void): void {
     if (this.isOpen) done(undefined, this.#disk.usage())
+  }
+
+  /** Takes no time and no random number, so a check that finds nothing does not change a run. */
+  examine({ name, bytes, marks }: ExpectedFile, done: (state: FileState) => void): void {
+    if (!this.isOpen) return
+    const file = this.#disk.find(name)
+    // Silent damage is meant for the next start, so the running node must not repair it.
+    if (this.#disk.isDamaged) done('unknown')
+    else if (file === undefined) done('missing')
+    else if (file.size < bytes) done('truncated')
+    else done(marks.every(({ offset, value }) => file.read(offset, 1)[0] === value) ? 'intact' : 'truncated')
   }
 
   close(done: Done): void {

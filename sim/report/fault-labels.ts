@@ -71,6 +71,7 @@ const LABELS: Labels = {
   bitRot: ({ node }) => `bit flips on ${node}'s disk`,
   misdirected: ({ node }) => `misdirected disk write at ${node}`,
   cutFile: ({ node }) => `${node}'s log is truncated`,
+  lostFile: ({ node, how }) => `a file of ${node} is ${how}`,
   oldImage: ({ node }) => `${node}'s disk is rolled back`,
   emptyDisk: ({ node }) => `${node} loses its disk`,
   clonedDisk: ({ node }) => `${node}'s disk is cloned`,

@@ -1,5 +1,6 @@
 /** Scenarios in which disks lose data, are full, or fail. */
 
+import type { FileLossKind } from '../disk/sim-disk.ts'
 import type { Fault } from '../faults/index.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -44,6 +45,30 @@ export const diskDead: Scenario = {
   nodes: 3,
   seconds: 25,
   faults: [{ kind: 'failedSync', atMs: 5_000, forMs: 20_000, node: 'n2', syncs: 1_000_000 }],
+}
+
+const NODES = ['n1', 'n2', 'n3']
+
+/** Each node loses a file in one of these ways. Then all stop cleanly at once, or lose power three seconds later. */
+function fileLosses(atMs: number, place: number, ways: readonly FileLossKind[], end: 'stop' | 'powerLoss'): Fault[] {
+  const losses = ways.map((how, at): Fault => ({ kind: 'lostFile', atMs, forMs: 0, node: `n${at + 1}`, place, how }))
+  if (end === 'powerLoss') return [...losses, ...NODES.map((node) => powerLoss(node, atMs + 3_000, 1, 0))]
+  const restart = { order: NODES, everyMs: 0, downMs: 500, isOrderly: true }
+  return [...losses, { kind: 'rollingRestart', atMs: atMs + 20, forMs: 5_000, ...restart }]
+}
+
+export const lostFiles: Scenario = {
+  name: 'lost-files',
+  text: 'A job deletes, renames or truncates files of the log on all nodes, which then restart together. Each node has noticed the loss and written its data again, so no acknowledged write is lost.',
+  nodes: 3,
+  seconds: 45,
+  faults: [
+    ...fileLosses(3_000, 1, ['deleted', 'rotated', 'emptied'], 'powerLoss'),
+    ...fileLosses(14_000, 1, ['renamed', 'copied', 'halved'], 'stop'),
+    ...fileLosses(22_000, 0, ['halved', 'deleted', 'rotated'], 'powerLoss'),
+    ...fileLosses(33_000, 0, ['emptied', 'renamed', 'deleted'], 'stop'),
+    ...fileLosses(40_000, 1, ['emptied', 'rotated', 'copied'], 'stop'),
+  ],
 }
 
 export const diskLies: Scenario = {

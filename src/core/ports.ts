@@ -59,6 +59,24 @@ export interface DiskUsage {
   readonly isMemory?: boolean
 }
 
+/** A byte that a file must contain. */
+export interface FileMark {
+  readonly offset: number
+  readonly value: number
+}
+
+export interface ExpectedFile {
+  readonly name: string
+  /** The least size. */
+  readonly bytes: number
+  readonly marks: readonly FileMark[]
+}
+
+/** `missing`: deleted or renamed. `truncated`: too short or without one of its marks, so it may also be another file. */
+export type FileLoss = 'missing' | 'truncated'
+/** `unknown`: an error has occurred, or the folder has moved. */
+export type FileState = FileLoss | 'intact' | 'unknown'
+
 /** One folder, which this process alone may use. Names are plain file names. */
 export interface Disk {
   list(done: (error: SystemError | undefined, names: readonly string[]) => void): void
@@ -70,6 +88,8 @@ export interface Disk {
   syncFolder(done: Done): void
   /** Measures the file system that contains the folder. It may call back before it returns. */
   usage(done: (error: SystemError | undefined, usage: DiskUsage | undefined) => void): void
+  /** Looks up a file by its name, as the next start would. It may call back before it returns. */
+  examine(file: ExpectedFile, done: (state: FileState) => void): void
   /** Releases the folder. */
   close(done: Done): void
 }

@@ -10,6 +10,8 @@ import { type Finding, findingsOf } from './finding.ts'
 import { type NodeInspection, sidesOf } from './node-inspection.ts'
 import { byNumber, count, duration, listWords, namesOrCount, statusWord } from './words.ts'
 
+/** A repaired loss of a file remains a warning for a day, because the job that caused it will run again. */
+const LOST_FILE_WARNING_MS = 86_400_000
 const PAST_RUNS_WARNING_SHARE = 0.75
 /** The heap that one past run needs in the version vectors and among the forgotten runs, measured with the names of pods. */
 const PAST_RUN_BYTES = 600
@@ -137,9 +139,20 @@ export function checkMemoryOfPastRuns(statuses: readonly StatusReport[]): readon
 }
 
 export function checkDisks(inspections: readonly NodeInspection[]): readonly Finding[] {
-  const findings = inspections.flatMap(({ status }) => diskFinding(status) ?? [])
+  const findings = inspections.flatMap(({ status }) =>
+    [lostFileFinding(status) ?? [], diskFinding(status) ?? []].flat(),
+  )
   if (findings.length > 0 || inspections.length === 0) return findings
   return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`)]
+}
+
+function lostFileFinding({ name, lostFile }: StatusReport): Finding | undefined {
+  if (lostFile === undefined || (lostFile.isRewritten && lostFile.agoMs > LOST_FILE_WARNING_MS)) return undefined
+  const what = `the data file ${lostFile.name} of ${name} ${lostFile.reason} ${duration(lostFile.agoMs)} ago`
+  const exclude = 'exclude its data folder from log rotation and clean-up jobs'
+  if (lostFile.isRewritten) return findingsOf('disk')('warn', `${what}; the node has written its data again`, exclude)
+  const advice = `do not stop ${name} until it has rewritten its log, or until \`hearsay backup\` has saved its data; ${exclude}`
+  return findingsOf('disk')('fail', `${what}, so some of its data is only in memory`, advice)
 }
 
 function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Finding | undefined {

@@ -17,6 +17,7 @@ import {
   type SystemError,
 } from '../core/ports.ts'
 import { retryWhileBusy } from './busy-files.ts'
+import { FileExaminer } from './file-examiner.ts'
 import { usageOf } from './file-system.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
 import { unlessDenied } from './permissions.ts'
@@ -112,6 +113,11 @@ export function syncFolderNow(path: string): void {
 
 function folderDisk(folder: string, syncsEach: (name: string) => boolean, unlock: () => void): Disk {
   const opened = fs.statSync(folder, { bigint: true })
+  const examiner = new FileExaminer(folder, opened)
+  const release = (): void => {
+    examiner.close()
+    unlock()
+  }
   /** After the folder was moved or deleted, its path may lead to the folder of another node. */
   const inFolder = (failed: (error: SystemError) => void, call: () => void): void => {
     fs.stat(folder, { bigint: true }, (error, { dev, ino } = opened) => {
@@ -134,7 +140,8 @@ function folderDisk(folder: string, syncsEach: (name: string) => boolean, unlock
     rename: (from, to, done) => change((tried) => fs.rename(join(folder, from), join(folder, to), tried), done),
     syncFolder: (done) => syncFolder(folder, done),
     usage: (done) => measureUsage(folder, done),
-    close: (done) => setImmediate(() => done(attempt(unlock))),
+    examine: (file, done) => examiner.examine(file, done),
+    close: (done) => setImmediate(() => done(attempt(release))),
   }
 }
 
@@ -309,6 +316,8 @@ export function readFolder(folder: string): Disk {
     rename: (_, __, done) => refuse(done),
     syncFolder: refuse,
     usage: (done) => measureUsage(folder, done),
+    // The node that uses the folder may replace any file.
+    examine: (_, done) => done('unknown'),
     close: (done) => setImmediate(done, undefined),
   }
 }

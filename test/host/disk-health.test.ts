@@ -7,7 +7,7 @@ import { DiskHealth } from '../../src/host/disk/disk-health.ts'
 
 function fullDisk(): DiskHealth {
   const log = (): void => {}
-  const disk = new DiskHealth({ debug: log, info: log, warn: log, error: log }, () => {})
+  const disk = new DiskHealth({ debug: log, info: log, warn: log, error: log }, { monoMs: () => 0 }, () => {})
   disk.roomChanged('reserve')
   return disk
 }

@@ -175,6 +175,18 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
       await expect(openFile(disk, 'b', false)).rejects.toMatchObject({ code: 'ENOENT' })
     })
 
+    it.each([
+      ['intact', { name: 'a', bytes: 4, marks: [{ offset: 4, value: 116 }] }],
+      ['missing', { name: 'b', bytes: 0, marks: [] }],
+      ['truncated', { name: 'a', bytes: 6, marks: [] }],
+      ['truncated', { name: 'a', bytes: 5, marks: [{ offset: 0, value: 116 }] }],
+    ])('reports a file as %s if it is expected to be %j', async (state, expected) => {
+      const file = await openFile(disk, 'a', true)
+      await call((done) => file.write(0, [bytes('first')], done))
+      await call((done) => file.close(done))
+      expect(await new Promise((resolve) => disk.examine(expected, resolve))).toBe(state)
+    })
+
     it('refuses to open a folder that is already open', async () => {
       await expect(folder.open()).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
     })

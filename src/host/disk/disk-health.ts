@@ -7,11 +7,12 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import type { Change } from '../../core/model/write-request.ts'
-import type { Logger } from '../../core/ports.ts'
+import type { Clock, Logger, SystemError } from '../../core/ports.ts'
 import { type Body, contentOf } from '../../core/protocol/message.ts'
 import type { StatusReport } from '../../core/protocol/report.ts'
 import type { Input } from '../../core/protocol/step.ts'
 import type { Room } from '../../storage/log/disk-space.ts'
+import type { LostFile } from '../../storage/log/file-check.ts'
 import type { SlowCause } from './slow-disk.ts'
 
 /** Messages with entries that must be logged. */
@@ -42,16 +43,24 @@ const SLOW_TEXTS: Readonly<Record<SlowCause, string>> = {
   open: 'This process has reached its limit of open files and sockets: writes wait until the log can open its next file',
 }
 
+const LOSS_TEXTS: Readonly<Record<LostFile['loss'], string>> = {
+  missing: 'was renamed or deleted',
+  truncated: 'was truncated or replaced',
+}
+
 export class DiskHealth {
   /** The number of messages from peers whose entries were discarded. */
   contentsShed = 0
   readonly #logger: Logger
+  readonly #clock: Pick<Clock, 'monoMs'>
   readonly #reject: (error: HearsayError) => void
   #room: Room | 'failed' = 'ample'
   readonly #slow = new Set<SlowCause>()
+  #lost: { readonly name: string; readonly reason: string; readonly atMs: number; isRewritten: boolean } | undefined
 
   /** `reject`: fails all writes that wait for the disk. */
-  constructor(logger: Logger, reject: (error: HearsayError) => void) {
+  constructor(logger: Logger, clock: Pick<Clock, 'monoMs'>, reject: (error: HearsayError) => void) {
+    this.#clock = clock
     this.#logger = logger
     this.#reject = reject
   }
@@ -86,6 +95,36 @@ export class DiskHealth {
   rewriteStarted(error: HearsayError): void {
     this.#logger.error({ code: error.code }, `${error.message} The node rewrites its log to new files.`)
     this.#reject(error)
+  }
+
+  fileLost({ name, loss }: LostFile): void {
+    const reason = LOSS_TEXTS[loss]
+    this.#lost = { name, reason, atMs: this.#clock.monoMs(), isRewritten: false }
+    const advice = 'Exclude the data folder from log rotation and clean-up jobs.'
+    this.#logger.error(
+      { file: name },
+      `The data file ${name} ${reason}. ${advice} The node rewrites its log to new files.`,
+    )
+  }
+
+  rewritten(): void {
+    if (this.#lost?.isRewritten !== false) return
+    this.#lost.isRewritten = true
+    this.#logger.info({}, 'All data is on the disk again')
+  }
+
+  get lostFile(): StatusReport['lostFile'] {
+    if (this.#lost === undefined) return undefined
+    const { atMs, ...file } = this.#lost
+    return { ...file, agoMs: Math.round(this.#clock.monoMs() - atMs) }
+  }
+
+  /** The error of a stop after which acknowledged writes are missing from the disk. */
+  unsavedError(cause: SystemError | undefined): HearsayError | undefined {
+    if (this.#lost?.isRewritten !== false) return undefined
+    const { name, reason } = this.#lost
+    const message = `The node has stopped without saving its data: the data file ${name} ${reason}, and the log could not be rewritten.`
+    return new HearsayError('ERR_DISK_FAILED', message, { cause })
   }
 
   rewriteFailed(error: HearsayError): void {

@@ -146,6 +146,7 @@ export function reportSlowDisk(
     rename: (from, to, done) => disk.rename(from, to, done),
     syncFolder: (done) => disk.syncFolder(done),
     usage: (done) => disk.usage(done),
+    examine: (file, done) => disk.examine(file, done),
     close: (done) => disk.close(done),
   }
 }

@@ -107,6 +107,7 @@ export class CheckpointReserve {
       rename: (from, to, done) => disk.rename(from, to, done),
       syncFolder: (done) => disk.syncFolder(done),
       usage: (done) => disk.usage(done),
+      examine: (file, done) => disk.examine(file, done),
       close: (done) => this.stop(() => disk.close(done)),
     }
   }

@@ -12,7 +12,7 @@ const votersOf = ({ replica }: ReplicaBench) => replica.voting.election.seats.ho
 const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.voting.election.quorumReport({ wallMs, monoMs })
 
 function fillDisk(node: ReplicaBench): DiskHealth {
-  const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, ignore)
+  const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, { monoMs: () => 0 }, ignore)
   disk.roomChanged('reserve')
   const step = node.step.bind(node)
   node.step = (input) => {

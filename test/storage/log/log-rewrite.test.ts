@@ -194,8 +194,9 @@ describe('a log rewrite', () => {
 })
 
 describe('a log that is closed during its rewrite on a full disk', () => {
-  it('closes, though the checkpoint and the log after it both wait for space', () => {
-    const { on, log, put } = runBroken(bench())
+  /** The checkpoint and the log after it both wait for space, and both give up. */
+  function closeWithoutSpace(): { readonly ends: readonly unknown[]; readonly failures: readonly unknown[] } {
+    const { on, log, put, failures } = runBroken(bench())
     // There is only space for the header of a segment.
     on.disk.onOperation((verb, name) => {
       const isHead = name !== CHECKPOINT_DRAFT && on.disk.find(name)?.size === 0
@@ -208,7 +209,17 @@ describe('a log that is closed during its rewrite on a full disk', () => {
     const ends: unknown[] = []
     log.close((error) => ends.push(error))
     on.time.runUntilIdle()
-    expect(ends).toHaveLength(1)
+    return { ends, failures }
+  }
+
+  it('closes, though the checkpoint and the log after it both wait for space', () => {
+    expect(closeWithoutSpace().ends).toHaveLength(1)
+  })
+
+  it('reports only its first failure, also to the caller of close', () => {
+    const { ends, failures } = closeWithoutSpace()
+    expect(failures).toHaveLength(1)
+    expect(ends[0]).toBe(failures[0])
   })
 })
 
