@@ -83,6 +83,8 @@ if (judgesStatistics)
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)
+say('\nClean-up and recovery after the last fault:')
+for (const line of total.waitLines()) say(`  ${line}`)
 say(`\n${total.ran} runs from seed ${argv.from}, trace ${total.trace}`)
 for (const failure of failures) say(`FAILED: ${failure}`)
 process.exitCode = failures.length === 0 ? 0 : 1

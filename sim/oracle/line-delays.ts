@@ -18,9 +18,12 @@ export function linkDelayMsMax({ delayMs, sites = [] }: Plan, bytes: number): nu
   const lineMs = sites.map(
     ({ delayMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY }) => delayMs + (1_000 * bytes) / bytesPerSecond,
   )
-  // If a hub has a line of its own, a link can cross two lines.
-  const hubLineMs = lineMs.filter((_, at) => sites[at]?.nodes.some((name) => !isShop(sites, name)))
-  return baseMs + Math.max(0, ...lineMs) + Math.max(0, ...hubLineMs)
+  // If a hub has a line of its own, a link can cross that and the line of another site.
+  const pairsMs = sites.map(({ nodes }, at) => {
+    const hasHub = nodes.some((name) => !isShop(sites, name))
+    return (lineMs[at] ?? 0) + (hasHub ? Math.max(0, ...lineMs.toSpliced(at, 1)) : 0)
+  })
+  return baseMs + Math.max(0, ...pairsMs)
 }
 
 /** The plan without the lines of all other nodes. */
@@ -51,5 +54,8 @@ export function fastNodesOf(scene: Scene): readonly SimNode[] {
   const names = nodes.map(({ name }) => name)
   if (nodes.length > MESH_MAX) return isLineTooSlow(scene, names) ? [] : nodes
   const hubs = names.filter((name) => !isShop(plan.sites, name))
-  return nodes.filter(({ name }) => !isLineTooSlow(scene, hubs.includes(name) ? [name] : [name, ...hubs]))
+  const usableHubs = hubs.filter((hub) => !isLineTooSlow(scene, [hub]))
+  const isFast = ({ name }: SimNode): boolean =>
+    [name, ...(hubs.includes(name) ? usableHubs : hubs)].every((peer) => !isLineTooSlow(scene, [name, peer]))
+  return nodes.filter(isFast)
 }

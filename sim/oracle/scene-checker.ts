@@ -6,6 +6,8 @@ import { Violation } from '../history/violation.ts'
 import type { Scene } from './checker.ts'
 import type { Exemption } from './exemptions.ts'
 
+const POLL_MS = 100
+
 export abstract class SceneChecker {
   abstract readonly id: string
   abstract readonly rule: string
@@ -27,6 +29,22 @@ export abstract class SceneChecker {
   /** Returns whether the exemption applies, and records it if so. */
   protected isExempt(exemption: Exemption, applies: boolean): boolean {
     return this.scene.ledger.exemptions.grant(exemption, applies)
+  }
+
+  /**
+   * Whether the checker must keep waiting for a goal after the last fault. `finding` says what is still wrong, and
+   * becomes a violation at the deadline.
+   */
+  protected mustAwait(goal: string, finding: string | undefined): boolean {
+    const { ledger, world } = this.scene
+    if (finding === undefined) ledger.waits.end(goal, world.nowMs)
+    else if (ledger.waits.isOverdue(goal, world.nowMs)) throw this.broken(finding)
+    return finding !== undefined
+  }
+
+  /** `mustAwait` for a probe. */
+  protected *eventually(goal: string, finding: () => string | undefined): Generator<number, void> {
+    while (this.mustAwait(goal, finding())) yield this.scene.world.nowMs + POLL_MS
   }
 
   /** Creates the error that ends the run with this finding. */

@@ -1,32 +1,50 @@
-/** Detects nodes that cannot find their cluster, because the machines that they would dial are gone permanently. */
+/**
+ * Detects nodes that cannot find their cluster, because the machines that they would dial are gone permanently. Only the
+ * removals, the seeds and who has met whom can strand a node, so that a symptom of a bug is never its excuse.
+ */
 
+import type { Input } from '../../src/core/protocol/step.ts'
+import type { Host } from '../../src/host/host.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { isShop } from '../network/sites.ts'
+import { isConnected } from '../plan/places.ts'
 import { type Scene, serving } from './checker.ts'
 
-export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
-  if (machines.length === nodes.length) return false
-  if (nodes.every(({ name }) => isShop(plan.sites, name))) return true
-  if (nodes.every((node) => awaitsRemovedSeeds(node, nodes))) return true
-  return [...serving(nodes)].some(({ node, replica }) => {
-    const others = nodes.filter((other) => other !== node)
-    if (others.some(({ address }) => node.seeds.includes(address))) return false
-    // A node that began alone has no stable time until it has reached a seed.
-    const awaitsSeed = replica.stableTime() === undefined
-    const isOutOfReach = ({ name, host }: SimNode): boolean => {
-      const member = replica.members.get(name)
-      const canDial =
-        member !== undefined && member.heartbeat.origin === host?.replica.origin && !isShop(plan.sites, name)
-      return member?.status !== 'alive' && !canDial
-    }
-    return awaitsSeed || others.some(isOutOfReach)
-  })
+export class Meetings {
+  /** Process → the peers to which it has had a link, unless an operator has made it forget them since. */
+  readonly #peers = new WeakMap<Host, Set<string>>()
+
+  stepped({ host }: SimNode, input: Input): void {
+    if (host === undefined) return
+    if (input.kind === 'linkUp') this.#peers.set(host, (this.#peers.get(host) ?? new Set<string>()).add(input.peer))
+    else if (input.kind === 'forget') this.#peers.get(host)?.delete(input.name)
+  }
+
+  hasMet({ host }: SimNode, { name }: SimNode): boolean {
+    return host !== undefined && this.#peers.get(host)?.has(name) === true
+  }
+
+  hasMetAnyone({ host }: SimNode): boolean {
+    return host !== undefined && this.#peers.has(host)
+  }
 }
 
-/** A new node that its seeds have refused serves nothing until one accepts it, which a removed machine never does. */
-function awaitsRemovedSeeds({ host, seeds }: SimNode, nodes: readonly SimNode[]): boolean {
-  const isRefused = host?.replica.run.isJoining === true && host.replica.seeds.isRefused
-  return isRefused && !nodes.some(({ address }) => seeds.includes(address))
+export function isAnyStranded({ nodes, machines, plan, ledger: { meetings } }: Scene): boolean {
+  if (machines.length === nodes.length) return false
+  if (nodes.every(({ name }) => isShop(plan.sites, name))) return true
+  if (nodes.length === 1) return nodes.some((node) => awaitsRemovedSeed(node, meetings))
+  const canFind = (one: SimNode, other: SimNode): boolean =>
+    one.seeds.includes(other.address) || (meetings.hasMet(one, other) && meetings.hasMet(other, one))
+  const links = nodes.flatMap((one) =>
+    nodes.filter((other) => canFind(one, other)).map((other) => [one.name, other.name] as const),
+  )
+  return !isConnected({ nodes: nodes.map(({ name }) => name), links })
+}
+
+/** The last node has no stable time until it has met another one. It needs no excuse if its disk remembers one. */
+function awaitsRemovedSeed(node: SimNode, meetings: Meetings): boolean {
+  const hasMissedSeed = node.seeds.some((seed) => seed !== node.address) && !meetings.hasMetAnyone(node)
+  return hasMissedSeed && node.host?.replica.stableTime() === undefined
 }
 
 /** Divides the serving nodes into the groups that their links connect. */

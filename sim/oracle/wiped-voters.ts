@@ -1,11 +1,15 @@
 /** Detects when a user's program has erased a majority of the voters, so that only an operator can restore the quorum. */
 
 import type { SimNode } from '../cluster/sim-node.ts'
-import { isOperation } from '../plan/plan.ts'
+import { isShop } from '../network/sites.ts'
+import { isOperation, type Plan } from '../plan/plan.ts'
 import { type Scene, serving } from './checker.ts'
+import { linkDelayMsMax } from './line-delays.ts'
 
 /** A fault may prevent the hand-over of a node that stops less than this before or after it. */
 const SETTLE_MS = 30_000
+/** Over a longer link, two voters can compete for the same change until the time limit of a shutdown has passed. */
+const LINK_DELAY_MS_MAX = 50
 
 export class WipedVoters {
   readonly #scene: Pick<Scene, 'plan' | 'nodes' | 'world'>
@@ -28,10 +32,6 @@ export class WipedVoters {
       const unable = holders.filter(({ node }) => this.#wiped.has(node) || this.#isRecovering(node))
       return wiped.length > 0 && unable.length >= holders.length / 2
     })
-  }
-
-  get isOrderly(): boolean {
-    return this.#isOrderly
   }
 
   /** A voter that has restarted may need all other voters to recover its promises. */
@@ -93,11 +93,20 @@ export class WipedVoters {
 
   #mustHandOver({ name, host, isDiskless }: SimNode): boolean {
     const { plan, nodes } = this.#scene
-    const isCalm = plan.sites === undefined && plan.steps.every(isOperation) && nodes.every((node) => node.isServing)
+    const isCalm = isFastMesh(plan) && plan.steps.every(isOperation) && nodes.every((node) => node.isServing)
     if (!isCalm || host === undefined) return false
     const { seats, hasMovableSeat } = host.replica.voting.election
     if (seats.holders.every(({ node }) => node !== name)) return true
     // A voter with a disk expects to return, and does not give its seat to a node without one.
     return hasMovableSeat && (isDiskless || nodes.every((node) => !node.isDiskless))
   }
+}
+
+/** Whether every node can take a seat over a line that is short, and that no program can saturate. */
+function isFastMesh(plan: Plan): boolean {
+  const { sites } = plan
+  if (sites === undefined) return true
+  const hasShop = sites.some(({ nodes }) => nodes.some((name) => isShop(sites, name)))
+  const hasNarrowLine = sites.some(({ bytesPerSecond }) => bytesPerSecond !== undefined)
+  return !hasShop && !hasNarrowLine && linkDelayMsMax(plan, 0) <= LINK_DELAY_MS_MAX
 }

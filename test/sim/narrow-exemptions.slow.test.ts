@@ -15,6 +15,7 @@ import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
 import { mayRefuseKey } from '../../sim/oracle/clock-refusals.ts'
 import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
+import { fastNodesOf } from '../../sim/oracle/line-delays.ts'
 import { isAnyStranded } from '../../sim/oracle/stranded-nodes.ts'
 import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
 import type { Plan, Step } from '../../sim/plan/plan.ts'
@@ -206,17 +207,43 @@ it('I23: the disk of a duplicate node does not count unless it has the write', (
   expect(() => acknowledgements(scene).stepped?.(node, node.now(), input, [reply])).toThrow(/but 0 disks hold it/)
 })
 
+describe('nodes whose only seed was removed', () => {
+  function afterRemoval(steps: readonly Step[] = []): Simulation {
+    const scene = sceneAt(8_000, { seedCount: 1, steps })
+    scene.remove('n1')
+    return scene
+  }
+
+  it('are stranded if a partition has kept them from meeting', () => {
+    const parts = [['n1', 'n2'], ['n3']]
+    expect(isAnyStranded(afterRemoval([{ kind: 'partition', atMs: 0, forMs: 9_000, parts }]))).toBe(true)
+  })
+
+  it('are not stranded if they have met, even if one has lost the other from its members', () => {
+    const scene = afterRemoval()
+    replicaOf(scene, 'n2').members.remove('n3')
+    expect(isAnyStranded(scene)).toBe(false)
+  })
+
+  it('are stranded if an operator has made one forget the other', () => {
+    const scene = afterRemoval()
+    scene.node('n2').host?.command({ kind: 'forget', name: 'n3' }, () => {})
+    scene.world.run(8_100)
+    expect(isAnyStranded(scene)).toBe(true)
+  })
+})
+
 it.each([
-  [true, 'does not know another node', false],
-  [false, 'could dial a node that it considers dead', true],
-])('a node without seeds is stranded (%s) if it %s', (isStranded, _, isKnown) => {
-  const scene = sceneAt(MET_MS, { seedCount: 1 })
-  scene.world.run(8_000)
-  scene.remove('n1')
-  const { members } = replicaOf(scene, 'n2')
-  if (isKnown) members.setStatus(members.get('n3') ?? expect.unreachable(), 'dead', '', 0)
-  else members.remove('n3')
-  expect(isAnyStranded(scene)).toBe(isStranded)
+  ['n1 n2 n3', { n1: 130 }],
+  ['n1 n2 n3', { n1: 240 }],
+  ['n2 n3', { n1: 250 }],
+  ['n1 n2 n3', { n1: 120, n2: 120 }],
+  ['n3', { n1: 130, n2: 130 }],
+  ['n2 n3', { n1: 250, n2: 130 }],
+])('the time limits hold for %s if the lines of hubs have the delays %j', (fast, delaysMs) => {
+  const sites = Object.entries(delaysMs).map(([name, delayMs]) => ({ nodes: [name], delayMs }))
+  const names = fastNodesOf(sceneAt(0, { sites })).map(({ name }) => name)
+  expect(names.join(' ')).toBe(fast)
 })
 
 describe('I32: two first lists of voters in a run without agreed calls', () => {

@@ -4,39 +4,42 @@ import { expect, it } from 'vitest'
 import { counterOf } from '../../sim/oracle/exemptions.ts'
 import { replicaOf, sceneAt } from './running-scene.ts'
 
-it('two of four nodes may forget the others, if one of those had stopped without a disk before the partition', () => {
-  const scene = sceneAt(25_000, {
-    nodes: 4,
-    clients: 3,
-    isDiskless: true,
-    forgetAfterMs: 10_500,
-    steps: [
-      {
-        kind: 'rollingRestart',
-        atMs: 3_000,
-        forMs: 30_000,
-        order: ['n4'],
-        everyMs: 0,
-        downMs: 30_000,
-        isOrderly: true,
-      },
-      { kind: 'move', atMs: 3_000, client: 'c3', node: 'n3' },
-      {
-        kind: 'partition',
-        atMs: 6_000,
-        forMs: 30_000,
-        parts: [
-          ['n1', 'n2'],
-          ['n3', 'n4', 'c3'],
-        ],
-      },
-      { kind: 'put', atMs: 7_000, client: 'c3', key: 'k', value: 'v' },
-    ],
-  })
-  expect(replicaOf(scene, 'n3').store.held('k')).toBeDefined()
-  expect(replicaOf(scene, 'n1').store.held('k')).toBeUndefined()
-  expect(replicaOf(scene, 'n1').stalenessMs(scene.node('n1').now())).toBeLessThan(5_000)
-})
+it.each([true, false])(
+  'two of four nodes may forget the others if one of those had stopped, with isDiskless: %s',
+  (isDiskless) => {
+    const scene = sceneAt(25_000, {
+      nodes: 4,
+      clients: 3,
+      isDiskless,
+      forgetAfterMs: 10_500,
+      steps: [
+        {
+          kind: 'rollingRestart',
+          atMs: 3_000,
+          forMs: 30_000,
+          order: ['n4'],
+          everyMs: 0,
+          downMs: 30_000,
+          isOrderly: true,
+        },
+        { kind: 'move', atMs: 3_000, client: 'c3', node: 'n3' },
+        {
+          kind: 'partition',
+          atMs: 6_000,
+          forMs: 30_000,
+          parts: [
+            ['n1', 'n2'],
+            ['n3', 'n4', 'c3'],
+          ],
+        },
+        { kind: 'put', atMs: 7_000, client: 'c3', key: 'k', value: 'v' },
+      ],
+    })
+    expect(replicaOf(scene, 'n3').store.held('k')).toBeDefined()
+    expect(replicaOf(scene, 'n1').store.held('k')).toBeUndefined()
+    expect(replicaOf(scene, 'n1').stalenessMs(scene.node('n1').now())).toBeLessThan(5_000)
+  },
+)
 
 it('the write of a forgotten member counts only from the meeting with a new member that has it', () => {
   const scene = sceneAt(30_000, {

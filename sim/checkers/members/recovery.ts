@@ -49,7 +49,8 @@ export class Recovery extends SceneChecker {
 
   *probe(): Generator<number, void> {
     if (this.#present.length < this.scene.nodes.length) return yield* this.#probeFastNodes()
-    yield* this.#until(() => this.#wrongMembership() ?? this.#wrongStaleness())
+    yield* this.eventually('members are right', () => this.#wrongMembership())
+    yield* this.eventually('staleness is small', () => this.#wrongStaleness())
     const rng = this.scene.world.rng('last calls')
     const { nodes } = this.scene
     const calls = this.#possibleCalls
@@ -80,7 +81,7 @@ export class Recovery extends SceneChecker {
 
   /** The staleness, a shutdown and a restart involve every member, so they are not checked. */
   *#probeFastNodes(): Generator<number, void> {
-    yield* this.#until(() => this.#wrongMembership())
+    yield* this.eventually('members are right', () => this.#wrongMembership())
     const calls = this.#possibleCalls.filter((call) => call.needs === undefined || this.#hasQuorumFor(call))
     yield* this.#serve(calls)
   }
@@ -129,7 +130,8 @@ export class Recovery extends SceneChecker {
     node.crash('none', false)
     node.start()
     if (node.isDiskless) yield* this.#awaitDownload()
-    yield* this.#until(() => (node.isServing ? this.#wrongMembership() : `${node.name} does not serve after a restart`))
+    const down = `${node.name} does not serve after a restart`
+    yield* this.eventually('a restarted node rejoins', () => (node.isServing ? this.#wrongMembership() : down))
   }
 
   /** An empty node copies all data, which takes longer than a call on a slow line. */
@@ -193,7 +195,7 @@ export class Recovery extends SceneChecker {
   *#stopOne(stopping: SimNode): Generator<number, void> {
     const { nodes, world } = this.scene
     stopping.stop(() => {})
-    yield* this.#until(() => (stopping.host === undefined ? undefined : `${stopping.name} does not stop`))
+    yield* this.eventually('a node stops', () => stopping.host && `${stopping.name} does not stop`)
     yield world.nowMs + FORGOTTEN_WITHIN_MS
     for (const { node, replica } of serving(nodes)) {
       const isVoter = replica.voting.election.seats.holders.some((holder) => holder.node === stopping.name)
@@ -202,16 +204,6 @@ export class Recovery extends SceneChecker {
       throw this.broken(
         `${node.name} ${isMember ? 'still lists' : 'has forgotten'} ${stopping.name}, which has stopped`,
       )
-    }
-  }
-
-  /** Gives gossip the time to spread the latest change. */
-  *#until(finding: () => string | undefined): Generator<number, void> {
-    const { world } = this.scene
-    const untilMs = world.nowMs + CALL_MS
-    for (let found = finding(); found !== undefined; found = finding()) {
-      if (world.nowMs >= untilMs) throw this.broken(found)
-      yield world.nowMs + POLL_MS
     }
   }
 

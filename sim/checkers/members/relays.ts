@@ -1,7 +1,7 @@
 /**
- * I47: shops are served as well as nodes with all their links. Once the faults are over, their staleness stays small, and
- * a write reaches them within two link delays. At any time,
- * a node answers no envelope of a run that has ended. I45 makes every kind of call in the shops.
+ * I47: shops are served as well as nodes with all their links. After the last fault, their staleness becomes steadily
+ * small, and a write then reaches them within two link delays. At any time, a node answers no envelope of a run that has
+ * ended. I45 makes every kind of call in the shops.
  */
 
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -11,10 +11,8 @@ import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { fastNodesOf, linkDelayMsMax, withLinesOf } from '../../oracle/line-delays.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
-const POLL_MS = 100
-/** After this time, a shop that has just started has chosen its relays. */
-const SETTLE_MS = 5_000
-const WATCH_MS = 8_000
+/** The staleness rises and falls, so it must stay small for this long. */
+const STEADY_MS = 8_000
 const STALENESS_MS_MAX = 5_000
 /** A node cannot measure how far the clock of a member without a link is behind. Heartbeats limit the effect to this. */
 const CLOCK_EFFECT_MS_MAX = 2_000
@@ -43,29 +41,26 @@ export class Relays extends SceneChecker implements Checker {
     const fast = fastNodesOf(this.scene)
     const shops = fast.filter(({ name }) => isShop(plan.sites, name))
     if (shops.length === 0) return
-    yield world.nowMs + SETTLE_MS
     // The staleness covers all members, including those behind a slow line.
-    const watchMs = fast.length === nodes.length ? WATCH_MS : 0
-    for (const untilMs = world.nowMs + watchMs; world.nowMs < untilMs; yield world.nowMs + POLL_MS)
-      this.#checkStaleness(shops)
+    const watched = fast.length === nodes.length ? shops : []
+    let latest = { finding: 'the shops are still being watched', atMs: world.nowMs }
+    yield* this.eventually('shops are steadily fresh', () => {
+      const finding = this.#wrongStaleness(watched)
+      if (finding !== undefined) latest = { finding, atMs: world.nowMs }
+      return world.nowMs < latest.atMs + STEADY_MS ? latest.finding : undefined
+    })
     for (const shop of shops.slice(-2)) yield* this.#checkSpread(shop, fast)
   }
 
-  #checkStaleness(shops: readonly SimNode[]): void {
+  #wrongStaleness(shops: readonly SimNode[]): string | undefined {
     const offsetsMs = this.scene.nodes.map(({ clock }) => clock.offMs)
     const clockEffectMs = Math.min(CLOCK_EFFECT_MS_MAX, Math.max(...offsetsMs) - Math.min(...offsetsMs))
     for (const { node, replica } of serving(shops)) {
       const stalenessMs = replica.stalenessMs(node.now())
-      const limitMs = STALENESS_MS_MAX + clockEffectMs + this.#recentJumpMs(node)
-      if (stalenessMs === undefined || stalenessMs > limitMs)
-        throw this.broken(`all faults are over, but the staleness of ${node.name} is ${stalenessMs ?? 'unknown'} ms`)
+      if (stalenessMs === undefined || stalenessMs > STALENESS_MS_MAX + clockEffectMs)
+        return `all faults are over, but the staleness of ${node.name} still reaches ${stalenessMs ?? 'unknown'} ms`
     }
-  }
-
-  /** A jump ahead looks like a suspension of the machine, so it adds to the staleness until new heartbeats arrive. */
-  #recentJumpMs({ clock: { jumpAhead } }: SimNode): number {
-    const isRecent = jumpAhead !== undefined && this.scene.world.nowMs - jumpAhead.atMs < STALENESS_MS_MAX
-    return isRecent ? jumpAhead.byMs : 0
+    return undefined
   }
 
   *#checkSpread({ name, host }: SimNode, nodes: readonly SimNode[]): Generator<number, void> {

@@ -141,14 +141,19 @@ export class Staleness extends SceneChecker implements Checker {
     return side !== undefined && !side.includes(name) && hasMet && this.#isMinority(side)
   }
 
-  /** A node without a disk is no member between its clean stop and its next join, when the partition may begin. */
+  /**
+   * The partition may begin during a restart. A node without a disk is then no member, and one that has shut down cleanly
+   * counts against a majority only if it is a seed.
+   */
   #isMinority(side: readonly string[]): boolean {
     const { nodes, steps, isDiskless } = this.scene.plan
     const cutMs = this.#partition?.atMs ?? 0
-    const restarting = steps.flatMap((step) =>
-      step.kind === 'rollingRestart' && step.atMs <= cutMs && cutMs < step.atMs + step.forMs ? step.order : [],
-    )
-    const departed = isDiskless ? restarting.filter((name) => !side.includes(name)) : []
+    const departed = steps.flatMap((step) => {
+      if (step.kind !== 'rollingRestart' || cutMs < step.atMs || cutMs >= step.atMs + step.forMs) return []
+      const isUncounted = (name: string): boolean =>
+        isDiskless === true || (step.isOrderly === true && this.nodeOf(name)?.isSeed === false)
+      return step.order.filter((name) => !side.includes(name) && isUncounted(name))
+    })
     return side.length <= (nodes - departed.length) / 2
   }
 

@@ -23,7 +23,7 @@ import { totalsAfterEviction } from './evicted-totals.ts'
 import { ExpiringTotals } from './expiring-totals.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
-import { SweptMarkers } from './swept-markers.ts'
+import { remainingMarker } from './swept-markers.ts'
 
 /** Within this time after the last operation, the upkeep on each node has visited all values. */
 const UPKEEP_DONE_MS = 18_000
@@ -38,7 +38,8 @@ export class MergedValues extends SceneChecker implements Checker {
   readonly handles: Handles = { inputs: ['write', 'tick'] }
   readonly #agreedExpiry = new AgreedExpiry(this.scene)
   readonly #deletedCounts = new DeletedCounts(this.scene)
-  readonly #sweptMarkers = new SweptMarkers(this.scene)
+  /** The values that have had a marker ever since the end of the run. */
+  #markedKeys: readonly string[] = []
 
   /** The node has just used the index of each value in the call, so reading it again does not influence the run. */
   stepped(node: SimNode, _now: Now, input: Input, _effects: readonly Effect[]): void {
@@ -60,7 +61,7 @@ export class MergedValues extends SceneChecker implements Checker {
 
   sample(): void {
     const { valueLedger, nodes } = this.scene
-    const finding = valueLedger.internalErrors[0] ?? this.#sweptMarkers.sample()
+    const [finding] = valueLedger.internalErrors
     if (finding !== undefined) throw this.broken(finding)
     for (const key of valueLedger.ending)
       for (const { node, replica } of serving(nodes)) {
@@ -71,7 +72,6 @@ export class MergedValues extends SceneChecker implements Checker {
 
   settled(among: readonly SimNode[]): void {
     const { valueLedger } = this.scene
-    this.#sweptMarkers.settled()
     const [again] = valueLedger.repeated
     if (again !== undefined)
       throw this.broken(
@@ -99,11 +99,13 @@ export class MergedValues extends SceneChecker implements Checker {
       }
     const fault = this.#agreedExpiry.finish()
     if (fault !== undefined) throw this.broken(fault)
-    this.#sweptMarkers.finish()
+    this.#markedKeys = [...valueLedger.keys]
   }
 
   isUndecided(): boolean {
-    return this.#sweptMarkers.areAwaited
+    const findings = this.#markedKeys.map((key) => remainingMarker(this.scene, key))
+    this.#markedKeys = this.#markedKeys.filter((_, at) => findings[at] !== undefined)
+    return this.mustAwait('markers are removed', findings.find(Boolean))
   }
 
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {

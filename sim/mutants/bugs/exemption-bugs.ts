@@ -184,6 +184,14 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     replace: 'all + 1',
   },
   {
+    id: 'all-across-long-line',
+    checker: 'I45',
+    text: 'No write is acknowledged by all members, while a hub has a line with a round trip of a quarter of a second.',
+    file: 'src/core/writes/acknowledgements.ts',
+    find: "if (ack === 'all')",
+    replace: "if (ack === 'all') return all + 1; if (false)",
+  },
+  {
     id: 'relay-beside-slow-line',
     checker: 'I47',
     text: 'A hub forwards no pushes between shops on fast lines, while a third shop has a slow line.',

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { counterOf } from '../../../sim/oracle/exemptions.ts'
 import { addNode, killNode, stopNode } from '../../../sim/program/fleet.ts'
 import { simulateStrictly } from '../../../sim/program/simulate.ts'
+import { ReplicaContext } from '../../../src/core/context/replica-context.ts'
 import { Election } from '../../../src/core/election/election.ts'
 import { holds } from './simulate-setup.ts'
 
@@ -63,6 +64,44 @@ describe('a program with changing nodes', () => {
       },
     })
     expect(violation?.message).toMatch(/I35/)
+  })
+
+  it('demands the hand-over of a seat across a fast line too', async () => {
+    const run = () =>
+      simulateStrictly({
+        seconds: 1,
+        isDiskless: true,
+        sites: [{ nodes: ['n3'], delayMs: 1 }],
+        async workload(cluster) {
+          await cluster.connect().put('k', 'v', { agree: true })
+          await cluster.sleep(2_000)
+          for (const name of ['n1', 'n2']) await stopNode(cluster, name)
+        },
+      })
+    expect((await run()).violation).toBeUndefined()
+    const isHandingOver = vi.spyOn(Election.prototype, 'isHandingOver').mockReturnValue(false)
+    onTestFinished(() => isHandingOver.mockRestore())
+    expect((await run()).violation?.id).toBe('I35')
+  })
+
+  it('fails if the stable time is never known, also after both seeds were replaced', async () => {
+    const run = () =>
+      simulateStrictly({
+        seconds: 1,
+        async workload(cluster) {
+          for (const name of ['n1', 'n2']) {
+            await cluster.sleep(3_000)
+            killNode(cluster, name)
+            addNode(cluster)
+          }
+        },
+      })
+    const correct = await run()
+    expect(correct.violation).toBeUndefined()
+    expect(correct.counts).not.toHaveProperty([counterOf('strandedByProgram')])
+    const stableTime = vi.spyOn(ReplicaContext.prototype, 'stableTime').mockReturnValue(undefined)
+    onTestFinished(() => stableTime.mockRestore())
+    expect((await run()).violation?.id).toBe('I12')
   })
 
   it.each([
