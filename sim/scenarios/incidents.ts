@@ -1,10 +1,12 @@
 /** What happens to one key in the scenario `reverts`, and what it must hold in the end. */
 
+import { toPromise } from '../../src/client/calls/call-promise.ts'
+import { partsOf } from '../../src/client/client-parts.ts'
 import type { Client } from '../../src/client/client.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import type { Expected } from '../checkers/values/harmless-reverts.ts'
-import { anyOf } from '../faults/family/draw.ts'
+import { anyOf, shuffled } from '../faults/family/draw.ts'
 
 type Act = (client: Client) => Promise<unknown>
 
@@ -12,6 +14,10 @@ export interface Incident {
   readonly key: string
   readonly prepare?: Act
   readonly mistake: Act
+  /** Runs at a node that is partitioned from that of the mistake. */
+  readonly unseenWork?: Act
+  /** The mistake of a second writer, who is reverted first. */
+  readonly laterMistake?: Act
   /** Somebody else's work, which all nodes receive before the revert writes. */
   readonly newerWork?: Act
   /** Runs once at the node of the revert, while that writes. */
@@ -24,12 +30,18 @@ export interface Incident {
 const STOCK = 1_000
 const LONG = { ttl: 3_600_000 }
 const BUSY_COUNTERS = 4
+const SALE = 5
+const VALUES: readonly unknown[] = ['on', 'off', true, false, null, 0, 7, 0.1, 19.99]
 
 export function drawIncidents(prefix: string, rng: Rng): readonly Incident[] {
   return [
     ...Array.from({ length: BUSY_COUNTERS }, (_, at) => busyCounter(`${prefix}stock${at}`, rng)),
     idleCounter(`${prefix}idle`, rng),
     raced(idleCounter(`${prefix}recounted`, rng)),
+    restockedCounter(`${prefix}restocked`, rng),
+    soldInPartition(`${prefix}sold`, rng),
+    revertedInTurn(`${prefix}turns`, rng),
+    behindOlderRevert(`${prefix}older`, rng),
     price(`${prefix}price`, rng),
     raced(price(`${prefix}raced`, rng)),
     correctedPrice(`${prefix}corrected`, rng),
@@ -44,6 +56,8 @@ function idleCounter(key: string, rng: Rng): Incident {
   const mistakes: Act[] = [
     (client) => client.delete(key),
     (client) => client.put(key, 5),
+    (client) => client.put(key, 0.5),
+    (client) => client.put(key, null),
     (client) => client.put(key, STOCK, expires ? {} : LONG),
   ]
   return {
@@ -75,12 +89,83 @@ function busyCounter(key: string, rng: Rng): Incident {
   }
 }
 
-function price(key: string, rng: Rng): Incident {
-  const old = rng() < 0.5 ? 'old' : undefined
+/** The increments lie between two mistakes. */
+function restockedCounter(key: string, rng: Rng): Incident {
+  const idle = idleCounter(key, rng)
+  const delivery = anyOf(rng, [SALE, -STOCK])
+  const last = anyOf(rng, [null, 'sold out', 0, 0.5])
   return {
     key,
-    prepare: async (client) => old && client.put(key, old),
-    mistake: rng() < 0.5 ? (client) => client.delete(key) : (client) => client.put(key, 'wrong', LONG),
+    async prepare(client) {
+      // For I5, as above.
+      await client.put(key, STOCK + delivery)
+      await idle.prepare?.(client)
+    },
+    async mistake(client) {
+      await client.delete(key)
+      await client.counter(key).add(delivery)
+      await client.put(key, last)
+    },
+    expected: () => ({ ...idle.expected(), values: [STOCK + delivery] }),
+  }
+}
+
+/** A sale survives a concurrent put. Behind `null` no client can read it, so the revert must leave that key alone. */
+function soldInPartition(key: string, rng: Rng): Incident {
+  const wrong = anyOf(rng, [null, 0])
+  return {
+    key,
+    prepare: (client) => client.put(key, STOCK),
+    mistake: (client) => client.put(key, wrong),
+    unseenWork: (client) => client.counter(key).add(-SALE),
+    expected: () => ({ values: [wrong === null ? null : STOCK - SALE] }),
+  }
+}
+
+/** The values repeat, so they do not show how far the first revert has reached. */
+function revertedInTurn(key: string, rng: Rng): Incident {
+  const [right, wrong] = shuffled(rng, VALUES)
+  return {
+    key,
+    prepare: (client) => client.put(key, right),
+    mistake: (client) => client.put(key, wrong),
+    async laterMistake(client) {
+      for (const value of [right, wrong, right]) await client.put(key, value)
+    },
+    expected: () => ({ values: [right] }),
+  }
+}
+
+/**
+ * A command of version 0.7.0 has restored `second`, without recording what it has undone. If the key had that value
+ * at the start too, the revert may have undone everything, and `first` must not return.
+ */
+function behindOlderRevert(key: string, rng: Rng): Incident {
+  const [first, second, third] = shuffled(rng, VALUES)
+  const isAmbiguous = rng() < 0.5
+  const revert = { kind: 'put', key, value: Buffer.from(JSON.stringify(second)), isRevert: true } as const
+  return {
+    key,
+    async prepare(client) {
+      if (isAmbiguous) await client.put(key, second)
+      await client.put(key, first)
+    },
+    mistake: (client) => client.put(key, second),
+    async laterMistake(client) {
+      await client.put(key, third)
+      await toPromise<unknown>((done) => partsOf(client).bytes.write([revert], {}, done, undefined))
+    },
+    expected: () => ({ values: [isAmbiguous ? second : first] }),
+  }
+}
+
+function price(key: string, rng: Rng): Incident {
+  const old = rng() < 0.5 ? anyOf(rng, VALUES) : undefined
+  const wrong = anyOf(rng, VALUES)
+  return {
+    key,
+    prepare: async (client) => old === undefined || client.put(key, old),
+    mistake: rng() < 0.5 ? (client) => client.delete(key) : (client) => client.put(key, wrong, LONG),
     expected: () => ({ values: [old] }),
   }
 }

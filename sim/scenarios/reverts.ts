@@ -20,6 +20,7 @@ import { planWith, type StoryFamily } from './scenario.ts'
 
 const PREFIX = 'shop/'
 const CULPRIT = 'n2'
+const SECOND_CULPRIT = 'n3'
 const LENGTH_MS = 4_000
 /** The cluster has formed by this time. */
 const FORMED_MS = 2_000
@@ -67,7 +68,11 @@ class Reverts {
     await program.sleep(FORMED_MS)
     await this.#act('prepare', 'n1')
     const selection = { fromMs: program.now(), toMs: Number.POSITIVE_INFINITY, by: CULPRIT, isSliding: rng() < 0.5 }
-    await this.#act('mistake', CULPRIT)
+    await this.#makeMistakes()
+    await this.#act('laterMistake', SECOND_CULPRIT)
+    const earlier = await this.#plan('n1', { ...selection, by: SECOND_CULPRIT, isSliding: true })
+    await earlier.apply()
+    await this.#replicate()
 
     const [node = '', other = ''] = shuffled(rng, ['n1', 'n3'])
     const worksDuringQuestion = rng() < 0.5
@@ -98,8 +103,16 @@ class Reverts {
     return client
   }
 
-  async #act(step: 'prepare' | 'mistake' | 'newerWork', node: string): Promise<void> {
+  async #act(step: 'prepare' | 'laterMistake' | 'newerWork', node: string): Promise<void> {
     for (const incident of this.#incidents) await incident[step]?.(this.#clientAt(node))
+    await this.#replicate()
+  }
+
+  async #makeMistakes(): Promise<void> {
+    this.#program.partition(['n1', CULPRIT], [SECOND_CULPRIT])
+    for (const { unseenWork } of this.#incidents) await unseenWork?.(this.#clientAt(SECOND_CULPRIT))
+    for (const { mistake } of this.#incidents) await mistake(this.#clientAt(CULPRIT))
+    void this.#program.heal()
     await this.#replicate()
   }
 

@@ -1,26 +1,33 @@
 /** Compares what a key held at different moments. */
 
-import { textOf } from '../client/codecs/codec.ts'
 import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
 import { compareBytes, type Entry } from '../core/model/entry.ts'
+import { numberOf } from '../core/values/counter.ts'
 
-/** No number has a longer text. */
-const NUMBER_BYTES_MAX = 400
 /** A restored expiry is late by the time that its write has taken. */
 const EXPIRY_TOLERANCE_MS = 5_000
 /** Sums of fractions are not exact. */
 const COUNT_TOLERANCE = 4 * Number.EPSILON
+/** A larger difference is never taken for a rounding error, however large the numbers are. */
+const ROUNDING_ERROR_MAX = 1e-6
 
 export function stateOf(entry: Entry | undefined, isCounter = false): KeyState {
   if (entry?.kind !== 'live') return ABSENT
   return { kind: isCounter ? 'counter' : 'plain', value: entry.value, expiresAt: entry.expiresAt }
 }
 
+export function counterOf(total: number, expiresAt: number | undefined): KeyState {
+  return { kind: 'counter', value: Buffer.from(String(total)), expiresAt }
+}
+
+/** Whether increments would add to a number that was put. This is assumed if the revision does not say. */
+export function hasBase(state: KeyState): boolean {
+  return state.kind !== 'absent' && state.hasBase !== false
+}
+
 /** The number from which an increment would continue, or `NaN`. */
 export function countOf(state: KeyState): number {
-  if (state.kind === 'absent') return 0
-  const text = hasContent(state) && state.value.length <= NUMBER_BYTES_MAX ? textOf(state.value) : undefined
-  return text?.trim() ? Number(text) : Number.NaN
+  return state.kind === 'absent' ? 0 : (numberOf(state) ?? Number.NaN)
 }
 
 /** The larger of two counts, without its sign. */
@@ -30,7 +37,7 @@ export function magnitudeOf(one: KeyState, other: KeyState): number {
 
 /** Whether the amount is a rounding error beside a number of this magnitude. */
 export function isNegligible(amount: number, magnitude: number): boolean {
-  return Math.abs(amount) <= COUNT_TOLERANCE * magnitude
+  return Math.abs(amount) <= Math.min(COUNT_TOLERANCE * magnitude, ROUNDING_ERROR_MAX)
 }
 
 export function hasExpired({ expiresAt }: KeyState, nowMs: number): boolean {

@@ -9,9 +9,10 @@ import { revisionsOf } from '../core/history/revision.ts'
 import { type Entry, isSameWrite } from '../core/model/entry.ts'
 import type { Change } from '../core/model/write-request.ts'
 import { countOf, isSameValue, stateOf } from './key-states.ts'
+import { REASONS } from './reasons.ts'
 import type { Scope } from './selection.ts'
 import type { Undo } from './undo.ts'
-import { CHANGED_SINCE, type Verdict, verdictOn } from './verdict.ts'
+import { type Verdict, verdictOn } from './verdict.ts'
 import { neededUpdatesAmong } from './yjs-documents.ts'
 
 const BATCH_KEYS = 500
@@ -86,8 +87,16 @@ export class Reverter {
   async #verdictOn(undo: Undo, entry: Entry | undefined, isNeededUpdate: boolean): Promise<Verdict> {
     const { clock, includeTouched = false } = this.#options
     const current = stateOf(entry, await this.#isCounter(undo, entry))
-    const canRevertCounters = partsOf(this.#client).link.node?.features?.includes('counterRevert') ?? true
-    return verdictOn(undo, { entry, current, nowMs: clock(), canRevertCounters, includeTouched, isNeededUpdate })
+    const features = partsOf(this.#client).link.node?.features
+    return verdictOn(undo, {
+      entry,
+      current,
+      nowMs: clock(),
+      canRevertCounters: features?.includes('counterRevert') ?? true,
+      acceptsTerms: features?.includes('revertTerms') ?? true,
+      includeTouched,
+      isNeededUpdate,
+    })
   }
 
   /** Asks the node only about a number that has changed since its latest revision. */
@@ -115,14 +124,14 @@ export class Reverter {
       if (!(outcome instanceof HearsayError)) return outcome
       if (outcome.code !== 'ERR_VERSION_CHANGED') return { kind: 'skipped', key, reason: outcome.message }
     }
-    return { kind: 'skipped', key, reason: 'keeps changing; pause its writers, and run the command again' }
+    return { kind: 'skipped', key, reason: REASONS.busy }
   }
 
   async #attempt(assessment: Assessment): Promise<Verdict | HearsayError> {
     const { bytes } = partsOf(this.#client)
     const { undo, isNeededUpdate } = assessment
     const { key } = undo.latest
-    const changed: Verdict = { kind: 'skipped', key, reason: CHANGED_SINCE }
+    const changed: Verdict = { kind: 'skipped', key, reason: REASONS.changed }
     const agree = this.#needsAgreement(assessment)
     const { entry } = await (agree ? bytes.readAgreed(key, true, {}) : bytes.read(key, true, undefined))
     // The rule `newer`: a value does not show whether somebody has put it again, but the history does.

@@ -254,14 +254,13 @@ it.each([
   }
 })
 
-it('a revert skips a counter whose increments a huge total would round away', async () => {
+it('a revert keeps the increments that a huge total has replaced', async () => {
   const node = await startNode(RECORDING)
   await node.counter('shop/k').add(7)
   const since = await mark()
   await node.put('shop/k', 100)
   await node.counter('shop/k').add(500)
   await importCounter(node, 1e18)
-  const { stdout, stderr } = await at(node, `revert shop/ --since ${since} --yes`)
-  expect(stdout + stderr).toContain('too large to count exactly')
-  expect(await node.get('shop/k')).toBe(1e18)
+  await at(node, `revert shop/ --since ${since} --yes`)
+  expect(await node.get('shop/k')).toBe(507)
 })

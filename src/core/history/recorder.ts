@@ -10,8 +10,9 @@ import { isRevisionKey } from '../model/history-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../model/key.ts'
 import type { OriginId } from '../model/origin.ts'
-import { type Change, isRevert, type WriteRequestOptions } from '../model/write-request.ts'
+import { type Change, isRevert, termsOf, type WriteRequestOptions } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
+import { writtenAt } from '../values/counter.ts'
 import { mergedTypeOf } from '../values/reading.ts'
 import type { ValueLayer } from '../values/value-layer.ts'
 import type { HistoryBudget } from './history-budget.ts'
@@ -50,7 +51,7 @@ export interface AcceptedWrite {
 type Apply = (changes: readonly EntryChange[]) => Version
 
 /** The part of a revision that is known before the write. */
-type Draft = Pick<Revision, 'key' | 'before' | 'replacedTime' | 'isRevert'>
+type Draft = Omit<Revision, 'version' | 'atMs' | 'by' | 'after' | 'isAgreed' | 'isMovedIn'>
 
 interface Parts {
   readonly values: ValueLayer
@@ -77,6 +78,15 @@ export class Recorder {
   isRecorded(key: string): boolean {
     const { historyPrefixes } = this.#context.options
     return historyPrefixes.some((prefix) => key.startsWith(prefix)) && !key.startsWith(RESERVED_PREFIX)
+  }
+
+  /**
+   * The entries for a write that would change nothing. A delete of a deleted counter has none of its own, but needs a
+   * version for its revision.
+   */
+  tombstonesFor(changes: readonly Change[]): readonly EntryChange[] {
+    const deletes = changes.filter(({ kind, key }) => kind === 'delete' && this.isRecorded(key))
+    return deletes.map(({ key }) => ({ kind: 'delete', key }))
   }
 
   /** The rule `together`: applies the `computed` entries of the write, then its revisions. Returns its version. */
@@ -119,23 +129,31 @@ export class Recorder {
 
   /** A key that a batch changes several times gets one revision. */
   #draftsOf(changes: readonly Change[], manifest: OwnManifest, now: Now): readonly Draft[] {
-    const { store, floor } = this.#context.state
+    const { store } = this.#context.state
     const drafts = new Map<string, Draft>()
     for (const change of changes) {
       const { kind, key } = change
       if (kind !== 'put' && kind !== 'delete' && !isRevert(change)) continue
       if (isRevisionKey(key)) noteRemoval(manifest, 'erased', store.borrow(key))
-      else if (this.isRecorded(key) || isRevert(change)) {
-        const held = this.#parts.values.visible.read(key, () => now)
-        drafts.set(key, {
-          key,
-          before: this.#stateOf(held),
-          replacedTime: held?.time ?? floor,
-          isRevert: isRevert(change),
-        })
-      }
+      else if (this.isRecorded(key) || isRevert(change)) drafts.set(key, this.#draftOf(change, now))
     }
     return [...drafts.values()]
+  }
+
+  #draftOf(change: Change, now: Now): Draft {
+    const { key } = change
+    const { values } = this.#parts
+    const held = values.visible.read(key, () => now)
+    const before = this.#stateOf(held)
+    return {
+      key,
+      before,
+      replacedTime: held?.time ?? this.#context.state.floor,
+      isRevert: isRevert(change),
+      undoneFrom: termsOf(change)?.undoneFrom,
+      hiddenCount: values.hiddenCountAt(key),
+      countedTime: before.kind === 'counter' ? writtenAt(values.at(key).element('')) : undefined,
+    }
   }
 
   /** The rule `moved`: the fingerprints of the values that the write deletes without a revision. */
@@ -153,7 +171,7 @@ export class Recorder {
     movedOut: ReadonlySet<string>,
     now: Now,
   ): Revision {
-    const { key, before, replacedTime, isRevert } = draft
+    const { key, replacedTime } = draft
     const held = this.#parts.values.visible.read(key, () => now)
     // The version of a merged value may be that of a shard that this write has left alone.
     const isNew = held?.origin === last.origin && held.time !== replacedTime
@@ -161,7 +179,7 @@ export class Recorder {
     const atMs = unixMsFromHlc(this.#context.state.clock.last)
     const after = this.#stateOf(held)
     const isMovedIn = hasContent(after) && movedOut.size > 0 && movedOut.has(fingerprintOf(after))
-    return { key, version, atMs, by, before, after, replacedTime, isAgreed: agree, isRevert, isMovedIn }
+    return { ...draft, version, atMs, by, after, isAgreed: agree, isMovedIn }
   }
 
   #stateOf(held: Entry | undefined): KeyState {
@@ -171,7 +189,7 @@ export class Recorder {
     const kind = (values.families.has(key) ? mergedTypeOf(values.at(key)) : undefined) ?? 'plain'
     if (kind !== 'plain' && kind !== 'counter') return { ...ABSENT, kind, expiresAt }
     if (held.value.length > VALUE_BYTES_MAX) return { ...ABSENT, kind: 'large', expiresAt }
-    return { kind, value: held.value, expiresAt }
+    return { kind, value: held.value, expiresAt, hasBase: kind === 'counter' ? values.hasBase(key) : undefined }
   }
 
   #putsOf(revisions: readonly Revision[], manifest: OwnManifest, write: AcceptedWrite): EntryChange[] {

@@ -15,6 +15,8 @@ export interface KeyState {
   /** Empty unless the kind is `plain` or `counter`. */
   readonly value: Uint8Array
   readonly expiresAt: number | undefined
+  /** For a counter: whether its increments add to a number that was put. Versions up to 0.7.0 do not record this. */
+  readonly hasBase?: boolean | undefined
 }
 
 export interface Revision {
@@ -30,6 +32,12 @@ export interface Revision {
   readonly replacedTime: number
   readonly isAgreed: boolean
   readonly isRevert: boolean
+  /** The time of the oldest change that a revert has undone. Versions up to 0.7.0 do not record it. */
+  readonly undoneFrom?: number | undefined
+  /** The sum of the increments that the write has cancelled, if `before` is not a number and has hidden them. */
+  readonly hiddenCount?: number | undefined
+  /** If `before` is a counter: the time of its latest put or increment. A touch changes only `replacedTime`. */
+  readonly countedTime?: number | undefined
   /** The write has created the key, and deleted the same value from a key that has no history. */
   readonly isMovedIn: boolean
 }
@@ -47,7 +55,8 @@ const NAMED_CHARS_MAX = 200
 const NAME_SEED = seedOf('history')
 const TIME_DIGITS = 11
 
-type StateHead = readonly [kind: KeyState['kind'], length: number, expiresAt: number]
+type StateHead = readonly [kind: KeyState['kind'], length: number, expiresAt: number, hasBase?: boolean]
+type Notes = Pick<Revision, 'undoneFrom' | 'hiddenCount' | 'countedTime'>
 type Head = readonly [
   key: string,
   time: number,
@@ -57,6 +66,7 @@ type Head = readonly [
   flags: number,
   before: StateHead,
   after: StateHead,
+  notes?: Notes,
 ]
 
 export function hasContent({ kind }: KeyState): boolean {
@@ -86,10 +96,12 @@ export function revisionKeyOf({ key, version }: Revision): string {
 }
 
 export function encodeRevision(revision: Revision): Uint8Array {
-  const { key, version, atMs, by = '', replacedTime, before, after } = revision
+  const { key, version, atMs, by = '', replacedTime, before, after, undoneFrom, hiddenCount, countedTime } = revision
   const flags =
     (revision.isAgreed ? AGREED : 0) | (revision.isRevert ? REVERT : 0) | (revision.isMovedIn ? MOVED_IN : 0)
-  const head: Head = [key, version.time, atMs, by, replacedTime, flags, headOf(before), headOf(after)]
+  const hasNotes = (undoneFrom ?? hiddenCount ?? countedTime) !== undefined
+  const notes: [Notes?] = hasNotes ? [{ undoneFrom, hiddenCount, countedTime }] : []
+  const head: Head = [key, version.time, atMs, by, replacedTime, flags, headOf(before), headOf(after), ...notes]
   const line = keyBytesOf(`${JSON.stringify(head)}\n`)
   const beforeAt = 1 + line.length
   const afterAt = beforeAt + before.value.length
@@ -106,7 +118,7 @@ export function decodeRevision(bytes: Uint8Array, origin: string): Revision | un
   if (bytes[0] !== FORMAT) return undefined
   const lineEnd = bytes.indexOf(LINE_FEED)
   const head: Head = JSON.parse(readKey(bytes, 1, lineEnd - 1))
-  const [key, time, atMs, by, replacedTime, flags, beforeHead, afterHead] = head
+  const [key, time, atMs, by, replacedTime, flags, beforeHead, afterHead, notes] = head
   const before = stateOf(beforeHead, bytes, lineEnd + 1)
   return {
     key,
@@ -118,14 +130,17 @@ export function decodeRevision(bytes: Uint8Array, origin: string): Revision | un
     replacedTime,
     isAgreed: (flags & AGREED) !== 0,
     isRevert: (flags & REVERT) !== 0,
+    undoneFrom: notes?.undoneFrom,
+    hiddenCount: notes?.hiddenCount,
+    countedTime: notes?.countedTime,
     isMovedIn: (flags & MOVED_IN) !== 0,
   }
 }
 
-function headOf({ kind, value, expiresAt = 0 }: KeyState): StateHead {
-  return [kind, value.length, expiresAt]
+function headOf({ kind, value, expiresAt = 0, hasBase }: KeyState): StateHead {
+  return hasBase === undefined ? [kind, value.length, expiresAt] : [kind, value.length, expiresAt, hasBase]
 }
 
-function stateOf([kind, length, expiresAt]: StateHead, bytes: Uint8Array, at: number): KeyState {
-  return { kind, value: bytes.subarray(at, at + length), expiresAt: expiresAt || undefined }
+function stateOf([kind, length, expiresAt, hasBase]: StateHead, bytes: Uint8Array, at: number): KeyState {
+  return { kind, value: bytes.subarray(at, at + length), expiresAt: expiresAt || undefined, hasBase }
 }

@@ -71,6 +71,7 @@ const TABLE = {
   batchAdd: { to: 'clients', since: '0.7.0' },
   spare: { to: 'clients', since: '0.8.0' },
   drain: { to: 'clients', since: '0.8.0' },
+  revertTerms: { to: 'clients', since: '0.8.0' },
 } as const
 
 export type FeatureWord = keyof typeof TABLE

@@ -18,13 +18,14 @@ import {
   isCounterRevert,
   type PlainChange,
   sparesCollection,
+  termsOf,
   widenedWords,
 } from '../model/write-request.ts'
 import type { Feature } from '../protocol/features.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
-import { readCounter } from './counter.ts'
+import { numberOf, readCounter } from './counter.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
 import { KeyCount } from './key-count.ts'
@@ -99,6 +100,35 @@ export class MergedValues {
     const baseTime = base === undefined ? 0 : valueVersionOf(base).time
     const resetTime = readCounter(this.at(key).element('')).latest?.shard.context?.time ?? 0
     return coverage.versionVector.covers(version) && Math.max(baseTime, resetTime) <= version.time
+  }
+
+  /** Whether the key has an entry of its own, to which a counter adds its increments. */
+  hasBase(key: string): boolean {
+    return this.at(key).element('').entry !== undefined
+  }
+
+  /** The sum of the increments that were concurrent with the put of a value that is not a number, unless it is 0. */
+  hiddenCountAt(key: string): number | undefined {
+    if (!this.families.has(key) || !this.hasBase(key)) return undefined
+    const { base, total } = readCounter(this.at(key).element(''))
+    return base === undefined && total !== 0 ? total : undefined
+  }
+
+  /** The rule `unread`: a revert is refused if the key has increments that its author could not take into account. */
+  refusalOfRevert(change: Change): Refusal | undefined {
+    const { key } = change
+    const terms = termsOf(change)
+    if (terms === undefined || !this.families.has(key)) return undefined
+    const changed: Refusal = { code: 'ERR_VERSION_CHANGED', reason: `the counter ${key} has changed` }
+    if (change.kind === 'add') return terms.needsBase === true && !this.hasBase(key) ? changed : undefined
+    const hiddenCount = this.hiddenCountAt(key)
+    if (hiddenCount === undefined) {
+      const { base = 0, total } = readCounter(this.at(key).element(''))
+      return total === (terms.seenTotal ?? base) ? undefined : changed
+    }
+    // The restored value would have hidden them too.
+    if (change.kind === 'put' && numberOf(change) === undefined) return undefined
+    return { code: 'ERR_INVALID_ARGUMENT', reason: `its value is not a number, and hides increments of ${hiddenCount}` }
   }
 
   /** Why the write must be refused, if a change with `sparesCollection` meets one. */

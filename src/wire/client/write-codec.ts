@@ -9,6 +9,7 @@ import {
   isRevert,
   newValueOf,
   sparesCollection,
+  termsOf,
 } from '../../core/model/write-request.ts'
 import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
@@ -61,9 +62,16 @@ function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
       writer.write(change.element)
       writer.write(change.kind === 'add' ? change.by : undefined)
     }
-    if (isRevert(change)) writer.write(isCounterRevert(change) ? packCondition(change.reverts) : true)
+    if (isRevert(change)) writer.write(packRevert(change))
     else if (sparesCollection(change)) writer.write(false)
   }
+}
+
+function packRevert(change: Change): Packable {
+  const terms = termsOf(change)
+  if (!isCounterRevert(change)) return terms === undefined ? true : [terms.undoneFrom, terms.seenTotal]
+  const { time, origin } = change.reverts
+  return terms === undefined ? [time, origin] : [time, origin, terms.undoneFrom, terms.needsBase === true]
 }
 
 /**
@@ -128,19 +136,31 @@ function readChange(reader: FrameReader, hasElement: boolean): Change {
   return { kind, key, value, ttlMs, ifVersion, element, by } as Change
 }
 
-/** The fifth field is true for a revert, and false for a change that spares a collection. */
+/** The fifth field is true or the terms for a revert, and false for a change that spares a collection. */
 function readMarkedChange(reader: FrameReader): Change {
   const change = readChange(reader, false)
-  if (!reader.boolean('mark')) return { ...change, sparesCollection: true }
+  const hasTerms = reader.isArray
+  if (!hasTerms && !reader.boolean('mark')) return { ...change, sparesCollection: true }
   if (change.kind !== 'put' && change.kind !== 'delete') reader.fail('a put or a delete: revert')
-  return { ...change, isRevert: true }
+  if (!hasTerms) return { ...change, isRevert: true }
+  reader.array(2, 'terms')
+  const undoneFrom = readUndoneFrom(reader)
+  const seenTotal = reader.skipNil() ? undefined : reader.number('seenTotal')
+  return { ...change, isRevert: true, terms: { undoneFrom, seenTotal } }
 }
 
 function readCounterRevert(reader: FrameReader): Change {
   const change = readChange(reader, true)
   if (change.kind !== 'add' || change.element !== '') reader.fail('an addition to a counter: revert')
-  reader.array(2, 'reverts')
-  return { ...change, reverts: readVersion(reader) }
+  const fields = reader.arrayLength(4, 'reverts')
+  if (fields !== 2 && fields !== 4) reader.fail('2 or 4 fields: reverts')
+  const reverts = readVersion(reader)
+  if (fields === 2) return { ...change, reverts }
+  return { ...change, reverts, terms: { undoneFrom: readUndoneFrom(reader), needsBase: reader.boolean('needsBase') } }
+}
+
+function readUndoneFrom(reader: FrameReader): number | undefined {
+  return reader.skipNil() ? undefined : reader.integer(0, Number.MAX_SAFE_INTEGER, 'undoneFrom')
 }
 
 function readCondition(reader: FrameReader): Version | null | undefined {
