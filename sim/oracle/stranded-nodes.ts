@@ -3,31 +3,11 @@
  * removals, the seeds and who has met whom can strand a node, so that a symptom of a bug is never its excuse.
  */
 
-import type { Input } from '../../src/core/protocol/step.ts'
-import type { Host } from '../../src/host/host.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { isShop } from '../network/sites.ts'
 import { isConnected } from '../plan/places.ts'
 import { type Scene, serving } from './checker.ts'
-
-export class Meetings {
-  /** Process → the peers to which it has had a link, unless an operator has made it forget them since. */
-  readonly #peers = new WeakMap<Host, Set<string>>()
-
-  stepped({ host }: SimNode, input: Input): void {
-    if (host === undefined) return
-    if (input.kind === 'linkUp') this.#peers.set(host, (this.#peers.get(host) ?? new Set<string>()).add(input.peer))
-    else if (input.kind === 'forget') this.#peers.get(host)?.delete(input.name)
-  }
-
-  hasMet({ host }: SimNode, { name }: SimNode): boolean {
-    return host !== undefined && this.#peers.get(host)?.has(name) === true
-  }
-
-  hasMetAnyone({ host }: SimNode): boolean {
-    return host !== undefined && this.#peers.has(host)
-  }
-}
+import type { Meetings } from './meetings.ts'
 
 export function isAnyStranded({ nodes, machines, plan, ledger: { meetings } }: Scene): boolean {
   if (machines.length === nodes.length) return false
