@@ -62,6 +62,8 @@ export const lostFiles: Scenario = {
   text: 'A job deletes, renames or truncates files of the log on all nodes, which then restart together. Each node has noticed the loss and written its data again, so no acknowledged write is lost.',
   nodes: 3,
   seconds: 45,
+  // With more writes, the next checkpoint would replace a lost file before the restart.
+  opsPerSecond: 4,
   faults: [
     ...fileLosses(3_000, 1, ['deleted', 'rotated', 'emptied'], 'powerLoss'),
     ...fileLosses(14_000, 1, ['renamed', 'copied', 'halved'], 'stop'),

@@ -1,8 +1,8 @@
 /** What happens to one key in the scenario `reverts`, and what it must hold in the end. */
 
 import { toPromise } from '../../src/client/calls/call-promise.ts'
-import { partsOf } from '../../src/client/client-parts.ts'
 import type { Client } from '../../src/client/client.ts'
+import { partsOf } from '../../src/client/client-parts.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import type { Expected } from '../checkers/values/harmless-reverts.ts'
