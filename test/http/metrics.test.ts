@@ -1,6 +1,5 @@
 /** Real nodes serve their metrics to Prometheus, and add them to the registry of their own program. */
 
-import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -114,7 +113,10 @@ describe('GET /metrics', () => {
       const { status } = await scrape(node, token === undefined ? {} : { authorization: `Bearer ${token}` })
       return status
     }
-    const [monitor, shop] = [await node.token({ name: 'm', status: true }), await node.token({ name: 's', read: [''] })]
+    const [monitor, shop] = [
+      await node.token({ name: 'm', status: true }),
+      await node.token({ name: 's', read: ['shop/'] }),
+    ]
     expect(await statusOf()).toBe(401)
     expect(await statusOf(shop)).toBe(403)
     expect(await statusOf(monitor)).toBe(200)
@@ -151,9 +153,6 @@ describe('the example monitoring files', () => {
     expect(new DocPage('docs/monitoring.md').table('| alert |').map(([name]) => name)).toEqual(alerts)
   })
 })
-
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0
-if (!hasPromtool) process.stderr.write('No promtool here: the alerts are not tried.\n')
 
 describe('a registry of prom-client', () => {
   it('contains the metrics of two nodes until they close', async () => {

@@ -4,6 +4,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Revocations } from '../../src/host/revocations.ts'
 import { redisSocket } from '../resp/redis-socket.ts'
 import { startClient, startRedisNode } from '../support/nodes.ts'
+import { hideWarnings } from '../support/warnings.ts'
+
+hideWarnings()
 
 const secret = 'a-secret-of-at-least-thirty-two-letters'
 
