@@ -8,8 +8,8 @@ import { linkDelayMsMax } from './line-delays.ts'
 
 /** A fault may prevent the hand-over of a node that stops less than this before or after it. */
 const SETTLE_MS = 30_000
-/** Over a longer link, two voters can compete for the same change until the time limit of a shutdown has passed. */
-const LINK_DELAY_MS_MAX = 50
+/** Over a longer line, two voters can compete for the same change until the time limit of a shutdown has passed. */
+const LINE_DELAY_MS_MAX = 50
 
 export class WipedVoters {
   readonly #scene: Pick<Scene, 'plan' | 'nodes' | 'world'>
@@ -108,5 +108,6 @@ function isFastMesh(plan: Plan): boolean {
   if (sites === undefined) return true
   const hasShop = sites.some(({ nodes }) => nodes.some((name) => isShop(sites, name)))
   const hasNarrowLine = sites.some(({ bytesPerSecond }) => bytesPerSecond !== undefined)
-  return !hasShop && !hasNarrowLine && linkDelayMsMax(plan, 0) <= LINK_DELAY_MS_MAX
+  const lineDelayMs = linkDelayMsMax(plan, 0) - linkDelayMsMax({ ...plan, sites: [] }, 0)
+  return !hasShop && !hasNarrowLine && lineDelayMs <= LINE_DELAY_MS_MAX
 }
