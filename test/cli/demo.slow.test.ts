@@ -177,10 +177,14 @@ describeTogether('the demo', () => {
     expect(await again.ask('get a')).toBe('all agree: 2\n')
 
     // When the demo itself is killed, all its nodes end.
-    await again.ask('leave')
-    await again.program.until(/n1 ended normally/)
     again.program.child.kill('SIGKILL')
     await eventually(() => !again.pids().some(isAlive))
+  })
+
+  it('reports the end of a node that has left as normal', async () => {
+    const script = await start(scratchFolder())
+    await script.ask('leave')
+    await eventually(() => script.output.includes('n1 ended normally'))
   })
 
   itNeeds('shell')('stops its nodes when npm was asked to stop, and has stopped only its shell', async () => {

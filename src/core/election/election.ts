@@ -248,10 +248,15 @@ export class Election {
     return { code: 'ERR_NOT_ALLOWED', reason: neededVoterAdvice(self, missing) }
   }
 
-  /** Whether the other fixed voters will form a quorum once they have recovered, for which they may need this one. */
-  isQuorumRecovering(now: Now): boolean {
-    const remaining = this.#quorum(now).remaining('ready', 'silent', 'recovering')
-    return this.hasFixedSeat && remaining.length >= this.#voters.quorumSize
+  /**
+   * Whether the refusal of a fixed voter's leave may end in a moment. A recovering voter may only need the answer of this
+   * one, and a leaving voter may be the first of the whole cluster.
+   */
+  mayRefusalEnd(now: Now): boolean {
+    const counts = (voter: string): boolean =>
+      voter !== this.#ports.self && this.#standings.of(voter, now).departure !== 'stopping'
+    const others = this.#quorum(now).voters('ready', 'silent', 'recovering').filter(counts)
+    return this.hasFixedSeat && others.length >= this.#voters.quorumSize
   }
 
   /** Whether the member has announced that it will not return. */
