@@ -14,7 +14,7 @@ export const UNCHANGED_FILES_MAX = 8
 const PAUSE_FACTOR = 4
 const PAUSE_MS_MAX = 3_600_000
 /** The pause is short again when the checks have found nothing for this long. */
-const CALM_MS = 60_000
+const CALM_MS = 10_000
 
 /** Of the writes within this time, only the last leaves a mark. */
 const MARK_INTERVAL_MS = 20

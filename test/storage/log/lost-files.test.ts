@@ -215,14 +215,14 @@ describe('the check', () => {
     expect(running.failures).toEqual([])
   })
 
-  it('stays quick under a job that runs every few minutes', () => {
+  it('stays quick under a job that runs twice a minute', () => {
     const running = openModel(bench())
     put(running)
     for (let round = 1; round <= 6; round++) {
       running.on.disk.lose(FILES['the current segment'](running.on) ?? '', 'deleted')
       tick(running, 1_500)
       expect(running.log.counters.logsRenewed).toBe(round)
-      tick(running, 120_000)
+      tick(running, 28_500)
     }
   })
 
