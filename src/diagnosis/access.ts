@@ -31,7 +31,9 @@ export function checkRejectedFiles(inspections: readonly NodeInspection[]): read
     rejectedFiles.map(({ file, reason }) => {
       const what = `${name} has rejected its changed ${file}, and still uses the former one: ${reason}`
       const correction =
-        file === 'certificate' ? 'install the certificate with its key' : 'correct the file, which allows no comments'
+        file === 'certificate'
+          ? 'install the certificate with its key'
+          : 'make sure that the file exists, and contains only secrets'
       const advice = `do not restart ${name}, because it would not start; ${correction}, and the node reloads it within seconds`
       return findingsOf(file === 'certificate' ? 'tls' : 'access')('warn', what, advice)
     }),

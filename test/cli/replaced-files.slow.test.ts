@@ -66,6 +66,12 @@ describe.each([
   })
 })
 
+it('backup warns a script if a node without seeds replaces its file with an empty one', async () => {
+  const { url } = await startNode()
+  const { stdout } = await run(['backup', goodFile(), '--force', '--json', '--url', url])
+  expect(JSON.parse(stdout)).toMatchObject({ keys: 0, warning: expect.stringContaining('is now an empty backup') })
+})
+
 it('backup replaces backups that are named like files of a log', async () => {
   const { url } = await startNode()
   const folder = join(newFolder(), 'backups')
