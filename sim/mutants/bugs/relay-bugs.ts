@@ -19,7 +19,7 @@ export const RELAY_BUGS: readonly Mutant[] = [
   {
     id: 'relay-of-least-reach',
     rule: 'choose',
-    checker: 'I47',
+    checker: 'I45',
     scenario: 'sites',
     text: 'A node chooses the peer with the fewest useful links as its relay.',
     file: ROUTES,
