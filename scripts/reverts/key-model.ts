@@ -53,6 +53,12 @@ export class KeyModel {
     return replay(this.events)
   }
 
+  /** Whether a delete is certain to get a revision. That of a counter which is already deleted may write nothing. */
+  get recordsDelete(): boolean {
+    const wasCounter = this.events.some((event) => event.kind === 'add' || (event.kind === 'write' && event.isBatch))
+    return !wasCounter || this.state?.value !== undefined
+  }
+
   /** Whether the history can tell an expiry now from the effect of the latest recorded change. */
   get showsLapse(): boolean {
     const at = this.events.findLastIndex(({ kind }) => kind === 'write' || kind === 'revert')

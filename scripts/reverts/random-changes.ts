@@ -60,7 +60,7 @@ export class RandomChanges {
     else if (kind === 'put') {
       await client.put(key, value, { ttl: TTL_MS[expiry] })
       events.push({ ...write, state: { value, expiry } })
-    } else if (kind === 'delete' || kind === 'expiring') {
+    } else if ((kind === 'delete' && this.#model.recordsDelete) || kind === 'expiring') {
       await (kind === 'delete' ? client.delete(key) : client.put(key, value, { ttl: 1 }))
       events.push({ ...write, state: NOTHING })
     } else if (kind === 'batch' && typeof value === 'number') {

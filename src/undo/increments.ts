@@ -20,6 +20,7 @@ export const NO_INCREMENTS: Increments = { exist: false, sum: 0, scale: 0, isFro
 
 /** The rule `between`: the increments are the difference between what one change has left and what the next has found. */
 export function incrementsBetween(older: Revision, newer: Revision): Increments {
+  if (isUnseenBy(older, newer)) return incrementsBeside(older, newer)
   const left = older.after
   const found = newer.before
   const isFromOneNode = nameOf(older.version.origin) === nameOf(newer.version.origin)
@@ -33,6 +34,19 @@ export function incrementsBetween(older: Revision, newer: Revision): Increments 
   const scale = magnitudeOf(left, found)
   const isKnown = !mayHaveRestarted(left, found, newer.atMs) && scale <= Number.MAX_SAFE_INTEGER
   return { exist: true, sum: isKnown ? countOf(found) - countOf(left) : Number.NaN, scale, isFromOneNode }
+}
+
+/** Whether the two writes were concurrent. */
+export function isUnseenBy(older: Revision, newer: Revision): boolean {
+  return newer.replacedTime < older.version.time && newer.version.origin !== older.version.origin
+}
+
+/** A write has not found what a concurrent one has left. If both have found the same, no increment lies between them. */
+function incrementsBeside(older: Revision, newer: Revision): Increments {
+  const hasFoundIncrements = newer.before.kind === 'counter' || newer.hiddenCount !== undefined
+  const hasFoundSame = older.replacedTime === newer.replacedTime && isSameValue(older.before, newer.before)
+  if (!hasFoundIncrements || (hasFoundSame && older.hiddenCount === newer.hiddenCount)) return NO_INCREMENTS
+  return { exist: true, sum: Number.NaN, scale: 0, isFromOneNode: false }
 }
 
 /** Whether the key may have expired, so that its increments have begun again at 0. A touch can move the expiry either way. */

@@ -10,7 +10,7 @@ import type { GapReport } from '../core/history/gap-report.ts'
 import type { Revision } from '../core/history/revision.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { type Boundary, EarlierRevert } from './earlier-revert.ts'
-import { type Increments, incrementsBetween, joined, NO_INCREMENTS } from './increments.ts'
+import { type Increments, incrementsBetween, isUnseenBy, joined, NO_INCREMENTS } from './increments.ts'
 import { hasExpired, isSameValue, magnitudeOf } from './key-states.ts'
 import type { ListedRevision } from './revision-list.ts'
 import { type DeadEnd, isSameResult, type Rewind } from './rewind.ts'
@@ -144,10 +144,6 @@ const UNCLEAR: DeadEnd = { target: undefined, obstacle: 'unclear' }
 /** The node has computed the result of a counter's revert, so that has a rounding error too. */
 function roundingOf({ isRevert, before, after }: Revision): Increments {
   return isRevert ? { ...NO_INCREMENTS, scale: magnitudeOf(before, after) || 0 } : NO_INCREMENTS
-}
-
-function isUnseenBy(older: Revision, newer: Revision): boolean {
-  return newer.replacedTime < older.version.time && newer.version.origin !== older.version.origin
 }
 
 /** Increments do not count, and neither does the expiry that the older change has set. */

@@ -8,6 +8,7 @@ import { type ErrorCode, HearsayError } from '../core/errors.ts'
 import { revisionsOf } from '../core/history/revision.ts'
 import { type Entry, isSameWrite } from '../core/model/entry.ts'
 import type { Change } from '../core/model/write-request.ts'
+import type { FeatureWord } from '../core/protocol/features.ts'
 import { countOf, isSameValue, stateOf } from './key-states.ts'
 import { REASONS } from './reasons.ts'
 import type { Scope } from './selection.ts'
@@ -72,6 +73,15 @@ export class Reverter {
     for (const end of ends) if (end.status === 'rejected') throw end.reason
   }
 
+  /** Whether the node keeps the rules `recorded` and `unread`. */
+  get acceptsTerms(): boolean {
+    return this.#nodeHas('revertTerms')
+  }
+
+  #nodeHas(feature: FeatureWord): boolean {
+    return partsOf(this.#client).link.node?.features?.includes(feature) ?? true
+  }
+
   async #assess(undos: readonly Undo[]): Promise<readonly Assessment[]> {
     const keys = undos.map(({ latest }) => latest.key)
     const needed = await neededUpdatesAmong(this.#client, undos, this.#options)
@@ -87,13 +97,12 @@ export class Reverter {
   async #verdictOn(undo: Undo, entry: Entry | undefined, isNeededUpdate: boolean): Promise<Verdict> {
     const { clock, includeTouched = false } = this.#options
     const current = stateOf(entry, await this.#isCounter(undo, entry))
-    const features = partsOf(this.#client).link.node?.features
     return verdictOn(undo, {
       entry,
       current,
       nowMs: clock(),
-      canRevertCounters: features?.includes('counterRevert') ?? true,
-      acceptsTerms: features?.includes('revertTerms') ?? true,
+      canRevertCounters: this.#nodeHas('counterRevert'),
+      acceptsTerms: this.acceptsTerms,
       includeTouched,
       isNeededUpdate,
     })

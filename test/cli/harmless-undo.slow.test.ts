@@ -1,6 +1,7 @@
 /** An undo makes nothing worse, and says what it does. The scenario `reverts` covers races and faults. */
 
 import { describe, expect, it } from 'vitest'
+import type { Client } from '../../src/client/client.ts'
 import { replacement } from '../../src/client/store/elements.ts'
 import { bytes } from '../../src/index.ts'
 import { eventually, startClient, startNode, startProcesses, startVoter } from '../support/nodes.ts'
@@ -194,6 +195,46 @@ it('import --missing-only completes a map as it advises, and keeps newer fields'
   await at(node, `import --missing-only ${/continue with (.*)/.exec(stderr)?.[1]}`, { stdin })
   expect(await catalog.size()).toBe(400)
   expect(await catalog.get('f0')).toBe('newer')
+})
+
+describe('after a partition, a revert', () => {
+  /** The key is a counter of 500 before `act` runs on both sides. Returns its value after two equal reverts of n1. */
+  async function revertedAfter(act: (one: Client, other: Client) => Promise<unknown>, flags = '') {
+    const cluster = await startProcesses({ nodes: 2, voters: ['n1'], ...RECORDING })
+    const [one, other] = [cluster.connect('n1'), cluster.connect('n2')]
+    await one.put('shop/k', 499)
+    await one.counter('shop/k').add(1)
+    await cluster.converged()
+    const since = await mark()
+    await cluster.partition(['n1'], ['n2'])
+    await act(one, other)
+    await cluster.heal()
+    await cluster.converged()
+    const revert = () => at({ url: cluster.urls[0] ?? '' }, `revert shop/ --since ${since} --by n1 --yes${flags}`)
+    await revert()
+    const { stdout, stderr } = await revert()
+    return { value: await one.get('shop/k'), words: stdout + stderr }
+  }
+
+  it.each([500, 0])('of a put of %i restores the concurrent put that has lost against it', async (wrong) => {
+    const { value } = await revertedAfter(async (one, other) => {
+      await other.put('shop/k', 100)
+      await mark()
+      await one.put('shop/k', wrong)
+    })
+    expect(value).toBe(100)
+  })
+
+  it('with --agree keeps the increments that null hides', async () => {
+    const sellAndErase = async (one: Client, other: Client) => {
+      await other.counter('shop/k').add(-5)
+      await one.put('shop/k', null)
+    }
+    expect(await revertedAfter(sellAndErase, ' --agree')).toEqual({
+      value: null,
+      words: expect.stringContaining('hides increments of -5'),
+    })
+  })
 })
 
 it.each(['import', 'import --missing-only'])('%s at two nodes at once does not double a counter', async (line) => {

@@ -47,7 +47,7 @@ export const REVERT_BUGS: readonly Mutant[] = [
     rule: 'exact',
     text: 'A revert puts the total of a counter that it has read, and so cancels increments.',
     file: 'src/undo/reverter.ts',
-    find: "features?.includes('counterRevert') ?? true,\n            acceptsTerms: features?.includes('revertTerms') ?? true",
+    find: 'partsOf(this.#client).link.node?.features?.includes(feature) ?? true',
     replace: 'false',
     also: [
       { file: 'src/undo/goal.ts', find: 'canRevertCounters || !isIncrementedSince(undo, situation)', replace: 'true' },

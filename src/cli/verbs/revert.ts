@@ -87,6 +87,10 @@ export const revert: Verb = defineVerb({
     if (plan.isEmpty && leftOut.hasReverts)
       io.warn('to undo the earlier reverts of this period, give --since as a time')
     if (undoneReverts > 0) io.warn(`this undoes an earlier revert of ${count(undoneReverts, 'key')}`)
+    if (plan.restoresNumber && !reverter.acceptsTerms)
+      io.warn(
+        'this node is older than 0.8.0, and may drop increments that were concurrent with a put; upgrade it first',
+      )
     if (ROOM_FACTOR * plan.revisionBytes > (await roomBytesOf(client, report)))
       io.warn('the history is full or paused: this revert may not be recorded, and then cannot be undone')
     const question = `revert ${count(planned.size, 'key')} written ${periodWords(selection, nowMs)} (${plan.planWords})`

@@ -14,7 +14,7 @@ import type { LocalWrites } from '../writes/local-writes.ts'
 export interface AgreementPorts extends PeerFacts {
   readonly node: ReplicaContext
   readonly election: Election
-  readonly writes: Pick<LocalWrites, 'writeWithin'>
+  readonly writes: Pick<LocalWrites, 'writeWithin' | 'refusalOfReverts'>
   readonly visible: Pick<VisibleEntries, 'plain'>
   readonly memory: Pick<MemoryGuard, 'refusalOf'>
   readonly antiEntropy: Pick<AntiEntropy, 'pullFrom'>

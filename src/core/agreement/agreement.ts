@@ -70,7 +70,9 @@ export class Agreement {
     const isOverloaded = coordinator.calls.waiting.size >= CALLS_MAX
     const refusal = isOverloaded
       ? OVERLOADED
-      : (this.#ports.refusalOf(key, now) ?? this.#ports.memory.refusalOf(input.changes))
+      : (this.#ports.refusalOf(key, now) ??
+        this.#ports.writes.refusalOfReverts(input.changes) ??
+        this.#ports.memory.refusalOf(input.changes))
     if (refusal !== undefined) {
       this.#parts.node.effects.refuse(op, refusal.code, refusal.reason)
       return

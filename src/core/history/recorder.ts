@@ -80,15 +80,6 @@ export class Recorder {
     return historyPrefixes.some((prefix) => key.startsWith(prefix)) && !key.startsWith(RESERVED_PREFIX)
   }
 
-  /**
-   * The entries for a write that would change nothing. A delete of a deleted counter has none of its own, but needs a
-   * version for its revision.
-   */
-  tombstonesFor(changes: readonly Change[]): readonly EntryChange[] {
-    const deletes = changes.filter(({ kind, key }) => kind === 'delete' && this.isRecorded(key))
-    return deletes.map(({ key }) => ({ kind: 'delete', key }))
-  }
-
   /** The rule `together`: applies the `computed` entries of the write, then its revisions. Returns its version. */
   record(write: AcceptedWrite, computed: readonly EntryChange[], origin: OriginId, apply: Apply, now: Now): Version {
     const { changes, options = {} } = write
