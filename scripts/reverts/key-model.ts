@@ -67,15 +67,6 @@ export class KeyModel {
     return replay(this.events.slice(0, at + 1))?.value !== undefined
   }
 
-  /**
-   * Whether a batch has made the key a counter, and a touch has followed the latest recorded change. A client cannot tell
-   * that touch from increments that sum to 0, so a revert may leave 0 instead of deleting the key.
-   */
-  get isTouchedCounter(): boolean {
-    const latest = this.events.findLast(({ kind }) => kind !== 'add')
-    return latest?.kind === 'touch' && this.events.some((event) => event.kind === 'write' && event.isBatch === true)
-  }
-
   /** The index of the oldest event that this choice undoes, or `undefined` if it undoes nothing. */
   reachOf(choice: Choice): number | undefined {
     let reach: number | undefined

@@ -163,7 +163,6 @@ class Round {
       const written = writes.get(key) ?? 0
       const reason = written === 0 ? effects.skipped.get(key) : undefined
       const entry = entries.get(key)
-      if (written > 0 && entry?.value === 0 && model.isTouchedCounter) model.events.push({ kind: 'add', by: 0 })
       const right = from === undefined || reason !== undefined ? model.state : model.stateWithout(from)
       const isWrong = !holds(entry, right) || written > (from === undefined ? 0 : 1)
       const story = (): string =>

@@ -16,7 +16,7 @@ import {
   magnitudeOf,
 } from './key-states.ts'
 import { REASONS } from './reasons.ts'
-import { totalOf } from './rewind.ts'
+import { isAbsent, totalOf } from './rewind.ts'
 import type { PossibleUndo } from './undo.ts'
 
 /** What a verdict depends on, apart from the history of its key. */
@@ -82,12 +82,14 @@ function canAdd({ latest }: PossibleUndo, right: KeyState, { current, nowMs }: S
 function additionGoal(undo: PossibleUndo, right: KeyState, situation: Situation): Goal {
   const { current } = situation
   const wrong = undo.latest.after
+  // A touch looks like increments that sum to 0. After the first, the key should be absent, and after the second 0.
+  if (isAbsent(undo) && wrong.kind === 'counter' && isSameValue(wrong, current)) return skip(REASONS.changed)
+
   const amount = countOf(right) - countOf(wrong)
   // If the key did not exist, its increments have created it, and have chosen its expiry.
   const { expiresAt } = undo.target.kind === 'absent' ? current : right
   const to = counterOf(countOf(current) + amount, expiresAt)
-  const hasRightTotal = isNegligible(amount, undo.increments.scale + magnitudeOf(right, wrong))
-  if (hasRightTotal && current.kind !== 'absent' && isSameExpiry(to, current)) return UNCHANGED
+  if (isSameTotal(undo, right, wrong) && current.kind !== 'absent' && isSameExpiry(to, current)) return UNCHANGED
 
   const reason = objectionToAddition(undo, to, situation)
   if (reason !== undefined) return skip(reason)
@@ -109,7 +111,8 @@ function objectionToAddition(undo: PossibleUndo, to: KeyState, situation: Situat
 function replacementGoal(undo: PossibleUndo, right: KeyState, situation: Situation): Goal {
   const { current, nowMs, includeTouched } = situation
   if (isIncrementedSince(undo, situation)) return skip(REASONS.changed)
-  if (isSameValue(right, current) && isSameExpiry(right, current)) return UNCHANGED
+  const isRounded = current.kind === 'counter' && right.kind !== 'absent' && isSameTotal(undo, right, current)
+  if ((isRounded || isSameValue(right, current)) && isSameExpiry(right, current)) return UNCHANGED
 
   const { after } = undo.latest
   const expected = hasExpired(after, nowMs) && current.kind === 'absent' ? ABSENT : after
@@ -119,6 +122,11 @@ function replacementGoal(undo: PossibleUndo, right: KeyState, situation: Situati
   // An agreed read writes the same bytes with a new version, so equal values suffice.
   if (!isSameValue(expected, current)) return skip(REASONS.changed)
   return includeTouched || isSameExpiry(expected, current) ? { kind: 'replace', to: right } : skip(REASONS.touched)
+}
+
+/** Whether both are numbers that differ at most by the rounding errors of the key's history. */
+function isSameTotal({ increments }: PossibleUndo, one: KeyState, other: KeyState): boolean {
+  return isNegligible(countOf(one) - countOf(other), increments.scale + magnitudeOf(one, other))
 }
 
 function skip(reason: string): Skip {

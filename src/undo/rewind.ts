@@ -40,6 +40,7 @@ export function totalOf({ target, increments }: Rewind): number {
   return countOf(target) + increments.sum
 }
 
-function isAbsent({ target, increments }: Rewind): boolean {
+/** Whether the key should not exist. */
+export function isAbsent({ target, increments }: Rewind): boolean {
   return target.kind === 'absent' && !increments.exist
 }

@@ -197,6 +197,34 @@ it('import --missing-only completes a map as it advises, and keeps newer fields'
   expect(await catalog.get('f0')).toBe('newer')
 })
 
+it.each([3, -5])('a revert skips a counter that a batch has created with 5 + %i, after a touch', async (by) => {
+  const node = await startNode(RECORDING)
+  const since = await mark()
+  await node.batch([
+    { type: 'put', key: 'shop/k', value: 5 },
+    { type: 'add', key: 'shop/k', by },
+  ])
+  await node.touch('shop/k', HOUR)
+  expect(await at(node, `revert shop/ --since ${since} --yes --include-touched`)).toMatchObject({ code: 1 })
+  expect(await node.get('shop/k')).toBe(5 + by)
+})
+
+it('a repeated revert does not correct the rounding error of the first', async () => {
+  const node = await startNode(RECORDING)
+  await node.put('shop/k', 0.1)
+  const since = await mark()
+  await node.batch([
+    { type: 'put', key: 'shop/k', value: -19.99 },
+    { type: 'add', key: 'shop/k', by: 1 },
+  ])
+  await node.touch('shop/k', { ttl: null })
+  await at(node, `revert shop/ --since ${since} --yes`)
+  const first = await node.getEntry('shop/k')
+  expect(first?.value).toBeCloseTo(0.1)
+  await at(node, `revert shop/ --since ${since} --yes`)
+  expect((await node.getEntry('shop/k'))?.version).toEqual(first?.version)
+})
+
 describe('after a partition, a revert', () => {
   /** The key is a counter of 500 before `act` runs on both sides. Returns its value after two equal reverts of n1. */
   async function revertedAfter(act: (one: Client, other: Client) => Promise<unknown>, flags = '') {
