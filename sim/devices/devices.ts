@@ -168,7 +168,8 @@ export class Devices implements DeviceEvents {
       [0.5, (device) => this.#changeRights(device)],
       [0.5, (device) => this.#setClock(device)],
       [0.5, (device) => this.#copyDisk(device)],
-      [0.5, (device) => this.#failDisk(device)],
+      // The assumptions of a strict plan exclude a full disk.
+      [cluster.exemptions.isStrict ? 0 : 0.5, (device) => this.#failDisk(device)],
       [0.5, (device) => this.#emptyDisk(device)],
       [0.5, (device) => this.#visitForeign(device)],
       [1, (device) => void Object.assign(device, { nodeFault: this.#chance(0.4) ? 'ERR_DISK_FAILED' : undefined })],
