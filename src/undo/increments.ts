@@ -45,7 +45,10 @@ export function isUnseenBy(older: Revision, newer: Revision): boolean {
 function incrementsBeside(older: Revision, newer: Revision): Increments {
   const hasFoundIncrements = newer.before.kind === 'counter' || newer.hiddenCount !== undefined
   const hasFoundSame = older.replacedTime === newer.replacedTime && isSameValue(older.before, newer.before)
-  if (!hasFoundIncrements || (hasFoundSame && older.hiddenCount === newer.hiddenCount)) return NO_INCREMENTS
+  // The delete of a counter without a base only cancels increments, so the key keeps the value of a concurrent put.
+  const mayKeepOlder = newer.after.kind === 'absent' && older.after.kind !== 'absent' && newer.before.hasBase !== true
+  const isKnown = hasFoundSame && older.hiddenCount === newer.hiddenCount && !mayKeepOlder
+  if (!hasFoundIncrements || isKnown) return NO_INCREMENTS
   return { exist: true, sum: Number.NaN, scale: 0, isFromOneNode: false }
 }
 

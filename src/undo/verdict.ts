@@ -67,6 +67,6 @@ function changesOf(undo: PossibleUndo, write: Write, situation: Situation): read
 
 /** What the node needs for the rules `recorded` and `unread`. */
 function termsFor({ undoneFrom, latest }: PossibleUndo, { kind }: Write, current: KeyState): RevertTerms {
-  if (kind === 'add') return { undoneFrom, needsBase: hasBase(latest.after) }
+  if (kind === 'add') return { undoneFrom, expectsBase: hasBase(latest.after) }
   return { undoneFrom, seenTotal: current.kind === 'counter' ? countOf(current) : undefined }
 }

@@ -253,6 +253,18 @@ describe('after a partition, a revert', () => {
     expect(value).toBe(100)
   })
 
+  it('does not add a put again that the reverted delete has not defeated', async () => {
+    const { value } = await revertedAfter(async (one, other) => {
+      await one.delete('shop/k')
+      await mark()
+      await other.put('shop/k', 1_000)
+      await other.counter('shop/k').add(4)
+      await mark()
+      await one.delete('shop/k')
+    })
+    expect(value).toBe(1_004)
+  })
+
   it('with --agree keeps the increments that null hides', async () => {
     const sellAndErase = async (one: Client, other: Client) => {
       await other.counter('shop/k').add(-5)

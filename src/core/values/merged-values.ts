@@ -120,7 +120,7 @@ export class MergedValues {
     const terms = termsOf(change)
     if (terms === undefined || !this.families.has(key)) return undefined
     const changed: Refusal = { code: 'ERR_VERSION_CHANGED', reason: `the counter ${key} has changed` }
-    if (change.kind === 'add') return terms.needsBase === true && !this.hasBase(key) ? changed : undefined
+    if (change.kind === 'add') return terms.expectsBase === this.hasBase(key) ? undefined : changed
     const hiddenCount = this.hiddenCountAt(key)
     if (hiddenCount === undefined) {
       const { base = 0, total } = readCounter(this.at(key).element(''))

@@ -71,7 +71,7 @@ function packRevert(change: Change): Packable {
   const terms = termsOf(change)
   if (!isCounterRevert(change)) return terms === undefined ? true : [terms.undoneFrom, terms.seenTotal]
   const { time, origin } = change.reverts
-  return terms === undefined ? [time, origin] : [time, origin, terms.undoneFrom, terms.needsBase === true]
+  return terms === undefined ? [time, origin] : [time, origin, terms.undoneFrom, terms.expectsBase === true]
 }
 
 /**
@@ -156,7 +156,11 @@ function readCounterRevert(reader: FrameReader): Change {
   if (fields !== 2 && fields !== 4) reader.fail('2 or 4 fields: reverts')
   const reverts = readVersion(reader)
   if (fields === 2) return { ...change, reverts }
-  return { ...change, reverts, terms: { undoneFrom: readUndoneFrom(reader), needsBase: reader.boolean('needsBase') } }
+  return {
+    ...change,
+    reverts,
+    terms: { undoneFrom: readUndoneFrom(reader), expectsBase: reader.boolean('expectsBase') },
+  }
 }
 
 function readUndoneFrom(reader: FrameReader): number | undefined {
