@@ -12,7 +12,7 @@ import {
   revisionKeyOf,
 } from '../../../src/core/history/revision.ts'
 import { liveEntry } from '../../../src/core/model/entry.ts'
-import { isHistoryKey, isRevisionKey } from '../../../src/core/model/history-key.ts'
+import { GAP_REPORTS, isHistoryKey, isRevisionKey, MANIFESTS } from '../../../src/core/model/history-key.ts'
 import { HLC_MAX } from '../../../src/core/model/hybrid-clock.ts'
 import { checkKey } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
@@ -124,6 +124,50 @@ describe('a revision', () => {
     expect(a.records.slice(before).map(({ kind }) => kind)).toEqual(['write'])
     expect(causes(a)).toEqual(['batch'])
   })
+})
+
+describe('the manifest of a run', () => {
+  const writeCountOf = ({ records }: ReplicaBench): number =>
+    records
+      .flatMap((record) => (record.kind === 'write' ? record.entries : []))
+      .filter(({ key }) => key.startsWith(MANIFESTS)).length
+
+  it('is written once for many writes, and again before a revision would outlive it', () => {
+    const a = recording('a', { historyKeepMs: 60_000 })
+    for (let at = 0; at < 20; at++) {
+      a.write('shop/k', String(at))
+      a.advance(1_000)
+    }
+    expect(writeCountOf(a)).toBe(1)
+    a.advance(60_000)
+    a.write('shop/k', 'late')
+    expect(writeCountOf(a)).toBe(2)
+  })
+
+  it('leaves the reserve of a full disk to deletes, and is written when there is space again', () => {
+    const a = recording()
+    a.step({ kind: 'tick', isDiskFull: true })
+    a.writeAll([{ kind: 'delete', key: 'other' }], { usesDiskReserve: true })
+    a.step({ kind: 'tick', isDiskFull: true })
+    expect(writeCountOf(a)).toBe(0)
+    a.step({ kind: 'tick', isDiskFull: false })
+    expect(writeCountOf(a)).toBe(1)
+  })
+})
+
+it('a node offers room for the revisions of a revert only while its disk has space', () => {
+  const a = recording()
+  const roomBytesWith = (isDiskFull: boolean): number => {
+    a.step({ kind: 'tick', isDiskFull })
+    let report = ''
+    a.replica.history.walk({ gte: GAP_REPORTS }, false, ({ value }) => {
+      report = Buffer.from(value ?? []).toString()
+      return false
+    })
+    return JSON.parse(report).revertRoomBytes
+  }
+  expect(roomBytesWith(true)).toBe(0)
+  expect(roomBytesWith(false)).toBeGreaterThan(0)
 })
 
 describe('a batch that takes several log records', () => {
