@@ -1,7 +1,7 @@
 /** The rules of `src/core/election/README.md` that a user would miss first, each with real replicas. */
 
 import { expect, it } from 'vitest'
-import { cluster } from '../clusters.ts'
+import { cluster, isolate } from '../clusters.ts'
 import { deliverOnce, linkAll, ReplicaBench } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
@@ -158,4 +158,33 @@ it('ignores votes that were queued while the machine was suspended', () => {
   d.wallMs += 3_600_000
   deliverOnce(a, b, c, d)
   expect(d.leaseEvents.filter((one) => one.op === op && one.event.kind === 'held')).toEqual([])
+})
+
+it('frees a lease as soon as a holder that resigned without any link has reconnected', () => {
+  const [a, b, c, d] = voters()
+  const first = d.compete('job', LEASE_MS)
+  run(200, a, b, c, d)
+  const second = a.compete('job', LEASE_MS)
+  isolate(d, a, b, c)
+  d.step({ kind: 'resign', op: first })
+  run(300, a, b, c, d)
+  expect(tokens(a, second)).toEqual([])
+  linkAll(a, b, c, d)
+  run(200, a, b, c, d)
+  expect(tokens(a, second)).toHaveLength(1)
+})
+
+it('tells a watcher the token of the holder without delay, whatever other leases that node has', () => {
+  const [a, b, c, d] = voters()
+  // The second grant of a name has a greater token than the first grant of another.
+  const former = d.compete('job', LEASE_MS)
+  run(200, a, b, c, d)
+  d.step({ kind: 'resign', op: former })
+  d.compete('other', LEASE_MS)
+  const holder = d.compete('job', LEASE_MS)
+  run(200, a, b, c, d)
+  a.step({ kind: 'watchLease', op: 99, name: 'job' })
+  run(100, a, b, c, d)
+  const [token] = tokens(d, holder)
+  expect(a.leaseEvents).toEqual([{ op: 99, event: { kind: 'leader', holder: 'd', token } }])
 })

@@ -1,8 +1,9 @@
-/** `voters set` and an automatic selection that overlap create only one first list. */
+/** `voters set` creates no second list beside an automatic selection, or beside the voters of former peers. */
 
 import { expect, it } from 'vitest'
+import { FOUND_BY_PEERS_MS } from '../../../src/core/election/base/former-peers.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { deliverOnce, type ReplicaBench } from '../replica-bench.ts'
+import { deliverOnce, linkAll, ReplicaBench } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
 function votersOf({ replica }: ReplicaBench): string {
@@ -44,4 +45,22 @@ it('names voters without a selecting node that has died', () => {
   d.command({ kind: 'nameVoters', nodes: ['d'], isAgain: false })
   run(7_900, b, c, d)
   expect(votersOf(b)).toBe('d')
+})
+
+/** The node a has just started with an empty disk at a known address. It has named b, which has no reason to wait. */
+function namingAfterStart(): readonly [ReplicaBench, ReplicaBench] {
+  const a = ReplicaBench.ready('a', { replica: { isAddressNew: false } })
+  const b = ReplicaBench.ready('b')
+  linkAll(a, b)
+  run(500, a, b)
+  a.command({ kind: 'nameVoters', nodes: ['b'], isAgain: false })
+  return [a, b]
+}
+
+it('names the first voters only after former peers have had time to bring their list', () => {
+  const [a, b] = namingAfterStart()
+  run(FOUND_BY_PEERS_MS - 1_000, a, b)
+  expect(votersOf(b)).toBe('')
+  run(1_000, a, b)
+  expect(votersOf(b)).toBe('b')
 })
