@@ -1,8 +1,9 @@
 /** Agreed calls step by step: what their callers hear. The simulator breaks each rule of the protocol. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Version } from '../../../src/core/model/entry.ts'
 import type { Put } from '../../../src/core/model/write-request.ts'
+import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverAll, deliverSent, linkAll, passTime, ReplicaBench } from '../replica-bench.ts'
@@ -418,6 +419,45 @@ describe('an agreed read', () => {
     const op = c.agree('k')
     run(500, b, c)
     expect(outcome(c, op)).toBe('v')
+  })
+})
+
+describe('a voter that cannot answer for a long time', () => {
+  const LONG_MS = 5_000
+
+  function send(from: ReplicaBench, to: ReplicaBench, message: AgreementMessage): void {
+    const { state, voting } = from.replica
+    to.receive(from, { kind: 'agreement', clock: state.clock.last, seats: voting.election.seats, messages: [message] })
+  }
+
+  it('denies only the recent requests when its freeze ends', () => {
+    const [a, b, c] = voters()
+    const freeze = vi.spyOn(a.replica.voting.election, 'mayGrant', 'get').mockReturnValue(false)
+    const ask = (key: string): void => send(b, a, { kind: 'ask', key, attempt: 1, begin: undefined })
+    ask('abandoned')
+    run(LONG_MS, a, b, c)
+    ask('recent')
+    run(500, a, b, c)
+    freeze.mockRestore()
+    a.advance(100)
+    expect(a.bodies('agreement').flatMap(({ messages }) => messages)).toMatchObject([{ kind: 'denial', key: 'recent' }])
+  })
+
+  it('answers only the recent requests for a confirmation when their write arrives', () => {
+    const [a, b] = voters()
+    b.write('k', 'v')
+    const [push] = b.bodies('push')
+    const version = b.replica.store.held('k')
+    if (push === undefined || version === undefined) throw new Error('nothing was pushed')
+    const confirm = (attempt: number): void => send(b, a, { kind: 'confirm', key: 'k', attempt, version })
+    confirm(1)
+    a.advance(LONG_MS)
+    confirm(2)
+    a.advance(100)
+    a.receive(b, push)
+    a.endTurn()
+    a.sync()
+    expect(a.bodies('agreement').flatMap(({ messages }) => messages)).toMatchObject([{ kind: 'confirmed', attempt: 2 }])
   })
 })
 
