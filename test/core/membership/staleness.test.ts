@@ -172,3 +172,19 @@ it('the bounds of former members do not accumulate while a member is absent', ()
   a.advance(100)
   expect(a.replica.staleness.toSend(a)).toHaveLength(DEPARTED_MAX + 2)
 })
+
+it.each([0, 1, DEPARTED_MAX, 2 * DEPARTED_MAX - 1])(
+  'combining the bounds of former members preserves the greatest one, at position %i',
+  (position) => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(a, b, c)
+    // The absent node b shares no view after this change, so all former members still count.
+    a.command({ kind: 'forget', name: 'c' })
+    const boundAt = (i: number) => ({ name: `pod${i}`, boundMs: i === position ? DAY_MS : i })
+    const bounds = Array.from({ length: 2 * DEPARTED_MAX }, (_, i) => boundAt(i))
+    a.replica.staleness.adopt(bounds, a, a)
+    a.advance(100)
+    expect(a.replica.staleness.toSend(a).length).toBeLessThan(bounds.length)
+    expect(stalenessOf(a)).toBe(DAY_MS + 100)
+  },
+)
