@@ -1,9 +1,12 @@
 /** A node that shuts down cleanly first hands over the writes that it knows. */
 
 import { describe, expect, it } from 'vitest'
+import { TOGETHER_MS } from '../../../src/core/election/base/election-ports.ts'
+import { MEET_MS } from '../../../src/core/lifecycle/readiness.ts'
 import { OLDER_PEER_MS, SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
 import { cluster } from '../clusters.ts'
-import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { run } from '../election/run-nodes.ts'
+import { deliverAll, linkAll, memberUpdateOf, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const OP = 99
 
@@ -241,6 +244,21 @@ describe('a node that shuts down', () => {
     expect(alone.logTexts.at(-1)).toEqual(expect.stringMatching(/may be on this node alone/))
   })
 
+  it('waits for a running member that it knows only from one piece of gossip', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const c = ReplicaBench.ready('c', { wallMs: a.wallMs })
+    a.receive(b, { kind: 'gossip', updates: [memberUpdateOf(c.replica.heartbeat)] })
+    a.advance(MEET_MS)
+    a.write('k', 'v')
+    for (const bench of [a, b]) beginToStop(bench)
+    confirmAmong(a, b)
+    expect(mayStop(a)).toBe(false)
+    linkAll(a, c)
+    run(1_000, a, c)
+    expect(mayStop(a)).toBe(true)
+    expect(c.read('k')).toBe('v')
+  })
+
   it('times out, and logs that its latest writes may exist only on this node', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     b.write('k', 'v')
@@ -251,5 +269,34 @@ describe('a node that shuts down', () => {
     b.advance(1)
     expect(mayStop(b)).toBe(true)
     expect(b.logTexts.at(-1)).toMatch(/may be on this node alone/)
+  })
+})
+
+describe('an automatic voter that shuts down', () => {
+  function withVoters<Names extends readonly [string, ...string[]]>(names: Names, isVolatile: boolean) {
+    const nodes = cluster(names, { replica: { isVolatile } })
+    nodes[0].agree('k')
+    run(6_000, ...nodes)
+    expect(nodes[0].replica.voting.election.hasMovableSeat).toBe(true)
+    return nodes
+  }
+
+  it('without a disk leaves a single voter at once, since no stopped voter could return', () => {
+    const [a, b, c] = withVoters(['a', 'b', 'c'] as const, true)
+    beginToStop(a)
+    run(TOGETHER_MS - 100, a, b, c)
+    expect(b.replica.voting.election.seats.holders).toHaveLength(1)
+    expect(mayStop(a)).toBe(true)
+  })
+
+  it.each([
+    { who: 'the only voter of a cluster', names: ['a', 'b'], isVolatile: false, isLogged: true },
+    { who: 'a voter without a disk', names: ['a', 'b'], isVolatile: true, isLogged: false },
+    { who: 'one of three voters', names: ['a', 'b', 'c'], isVolatile: false, isLogged: false },
+    { who: 'a node without other members', names: ['a'], isVolatile: false, isLogged: false },
+  ] as const)('logs that it must return with its disk only if that helps: $who', ({ names, isVolatile, isLogged }) => {
+    const [a] = withVoters(names, isVolatile)
+    a.step({ kind: 'shutdown' })
+    expect(a.logTexts.some((text) => text.includes('must return with its disk'))).toBe(isLogged)
   })
 })
