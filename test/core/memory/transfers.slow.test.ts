@@ -111,13 +111,14 @@ describe.each(['pull', 'reconciliation'])('a %s between full stores', (exchange)
   })
 })
 
-describe('a member that catches up for 10 s', () => {
+describe('a member that catches up for 12 s', () => {
   /** The link carries four values in 400 ms. */
-  function behind(writesIn200Ms: number) {
+  function behind(writesIn200Ms: number, exchange = 'pull') {
     const [a, b] = separated([], { memoryBytesMax: 0 })
     write(a, keysOf('k', 200))
+    if (exchange === 'reconciliation') a.replica.state.adoptFloor(a.replica.state.clock.last)
     linkAll(a, b)
-    for (let round = 0; round < 50; round++) {
+    for (let round = 0; round < 60; round++) {
       write(a, keysOf('hot', writesIn200Ms))
       for (const node of [a, b]) node.advance(200)
       deliverOnce(a, b)
@@ -139,12 +140,14 @@ describe('a member that catches up for 10 s', () => {
     expect(liveKeysOf(b)).toContain('late')
   })
 
-  it('is not reported while its link is faster than the writes', () => {
-    for (const { replica } of behind(1)) expect(replica.slowLinks.reports).toEqual([])
+  const EXCHANGES = ['pull', 'reconciliation']
+
+  it.each(EXCHANGES)('is not reported while its %s is faster than the writes', (exchange) => {
+    for (const { replica } of behind(1, exchange)) expect(replica.slowLinks.reports).toEqual([])
   })
 
-  it('is reported by both nodes while its link is slower than the writes', () => {
-    const nodes = behind(6)
+  it.each(EXCHANGES)('is reported by both nodes while its %s is slower than the writes', (exchange) => {
+    const nodes = behind(6, exchange)
     for (const { replica } of nodes) expect(replica.slowLinks.reports).toMatchObject([{ from: 'a', to: 'b' }])
     runHeartbeats(30, ...nodes)
     for (const { replica } of nodes) expect(replica.slowLinks.reports).toEqual([])
