@@ -106,7 +106,8 @@ function restockedCounter(key: string, rng: Rng): Incident {
       await client.counter(key).add(delivery)
       await client.put(key, last)
     },
-    expected: () => ({ ...idle.expected(), values: [STOCK + delivery] }),
+    // A key that has the right value and expiry is left alone, even as a plain number.
+    expected: () => ({ ...idle.expected(), values: [STOCK + delivery], isCounter: last !== STOCK + delivery }),
   }
 }
 

@@ -20,7 +20,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
-import { type Checker, isMergedByUser, type Scene } from '../../oracle/checker.ts'
+import type { Checker, Scene } from '../../oracle/checker.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
 
 export function idempotency(scene: Scene): Checker {
@@ -74,7 +74,7 @@ export function idempotency(scene: Scene): Checker {
         if (former !== undefined)
           throw new Violation(checker, `${name} writes ${last.key} again, although it has seen ${show(former)}`)
         // The version of a merged value is not that of the key's latest event.
-        const plain = changes.filter((change) => !isMergedByUser(scene, change.key))
+        const plain = changes.filter((change) => !scene.history.mergedKeys.has(change.key))
         const broken = plain.find((change) => !isConditionMet(change, found.get(change.key), host.replica, ledger))
         if (broken !== undefined || effects.some((effect) => effect.kind === 'refuse' && effect.op === op))
           throw new Violation(checker, `${name} writes ${last.key}, although a condition does not hold`)
