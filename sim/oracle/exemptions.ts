@@ -141,6 +141,7 @@ const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
 export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
   deathAfterDisturbance: 'A running member can be considered dead',
   lineTooSlow: 'Timely answers over any network',
+  delayHiddenByWrongClock: 'it can be too low by their remaining error',
   upkeepWhileIdle: 'idle nodes may still compact its entries',
   waitForFirstVoters: 'They are answered once the cluster [has voters]',
   agreedCallAfterCrash: 'Agreed calls can also fail just after a crash',
