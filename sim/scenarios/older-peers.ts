@@ -30,8 +30,8 @@ const NEEDED: Readonly<Record<Feature, FeatureWord>> = {
   agreedCalls: 'agree',
   leases: 'election',
   movingVoters: 'reconfigure',
-  devices: 'history',
-  mirrors: 'touch',
+  devices: 'boundaries',
+  mirrors: 'boundaries',
   messages: 'serials',
   invalidators: 'changesOnly',
 }
