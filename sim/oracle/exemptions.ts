@@ -142,6 +142,7 @@ export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
   deathAfterDisturbance: 'A running member can be considered dead',
   lineTooSlow: 'Timely answers over any network',
   delayHiddenByWrongClock: 'it can be too low by their remaining error',
+  agreedExpiryByFastestClock: 'A value can still expire early or late by the difference between them',
   upkeepWhileIdle: 'idle nodes may still compact its entries',
   waitForFirstVoters: 'They are answered once the cluster [has voters]',
   agreedCallAfterCrash: 'Agreed calls can also fail just after a crash',
