@@ -48,6 +48,19 @@ describe.each([
     expect(b.read('k')).toBe('v')
   })
 
+  it("receive each other's writes without a timer, even if a pull of the hub overtakes the push", () => {
+    const { hub, a, b, all } = star(options)
+    a.write('k', 'v')
+    a.sync()
+    const delayed = a.sent.splice(0)
+    hub.command({ kind: 'sync', peer: 'a' })
+    deliverAll(hub, a)
+    expect(hub.read('k')).toBe('v')
+    a.sent.push(...delayed)
+    deliverAll(...all)
+    expect(b.read('k')).toBe('v')
+  })
+
   it("acknowledge each other's writes", () => {
     const { a, all } = star(options)
     a.writeAll([{ kind: 'put', key: 'k', value: Buffer.from('v') }], ALL)

@@ -1,19 +1,31 @@
-/** Which writes a node accepts while its disk is full. */
+/** Which writes a node accepts while its disk is full or overloaded. */
 
 import { expect, it } from 'vitest'
+import { type Entry, tombstone } from '../../src/core/model/entry.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import { type Body, initialHeartbeat } from '../../src/core/protocol/message.ts'
 import { DiskHealth } from '../../src/host/disk/disk-health.ts'
 
-function fullDisk(): DiskHealth {
+const PEER = 'a/1/1/aaaaaaaaaa'
+
+function pieceWith(entries: readonly Entry[]) {
+  const body = { kind: 'piece', exchange: 1, responder: PEER, index: 0, entries, finalState: undefined } as const
+  return { kind: 'message', from: 'a', message: { heartbeat: initialHeartbeat(PEER, 1, '', 1), body } } as const
+}
+
+function diskWithRoom(): DiskHealth {
   const log = (): void => {}
-  const disk = new DiskHealth({ debug: log, info: log, warn: log, error: log }, { monoMs: () => 0 }, () => {})
+  return new DiskHealth({ debug: log, info: log, warn: log, error: log }, { monoMs: () => 0 }, () => {})
+}
+
+function fullDisk(): DiskHealth {
+  const disk = diskWithRoom()
   disk.roomChanged('reserve')
   return disk
 }
 
 it('neither requests nor accepts entries through a relay while the disk is full', () => {
-  const heartbeat = initialHeartbeat('a/1/1/aaaaaaaaaa', 1, '', 1)
+  const heartbeat = initialHeartbeat(PEER, 1, '', 1)
   const envelope = (kind: Body['kind']) => ({ kind: 'envelope', message: { heartbeat, body: { kind } } }) as Body
   const disk = fullDisk()
   expect(disk.maySend(envelope('pull'))).toBe(false)
@@ -37,4 +49,14 @@ it('leaves the reserve of a full disk to deletes, since a touch writes its value
     ['touch', 'ERR_DISK_FULL'],
     ['put', 'ERR_DISK_FULL'],
   ])
+})
+
+it('discards the entries of a pull while the disk is overloaded, so that its queue stays bounded', () => {
+  const piece = pieceWith([tombstone('k', 5, PEER)])
+  expect(diskWithRoom().withoutUnstorableEntries(piece, true)).toMatchObject({ message: { body: { kind: 'gossip' } } })
+})
+
+it('accepts an empty reply to a pull while the disk is overloaded, so that the exchange does not stall', () => {
+  const piece = pieceWith([])
+  expect(diskWithRoom().withoutUnstorableEntries(piece, true)).toEqual(piece)
 })

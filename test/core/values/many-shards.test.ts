@@ -59,3 +59,13 @@ it('a full cache of shards keeps its lists for a while, and then makes room', ()
   cache.offer(owner, 'fb', shards, 10_000)
   expect(cached()).toEqual(['fb'])
 })
+
+it('the cache of shards drops a list that outgrows its share of the memory limit', () => {
+  const { shards } = countedByAllPods('').value.element('')
+  const cache = new ShardCache(400_000)
+  const owner = { visibleEntry: (key: string) => shards.find((shard) => shard.key === key) }
+  cache.offer(owner, '', shards.slice(0, PODS / 4), 0)
+  for (const { key } of shards.slice(PODS / 4)) cache.noteChange(owner, key)
+  expect(cache.get(owner, '')).toHaveLength(PODS)
+  expect(cache.get(owner, '')).toBeUndefined()
+})

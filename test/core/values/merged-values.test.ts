@@ -69,6 +69,18 @@ describe('a merged value', () => {
     expect(type()).toBe('plain')
   })
 
+  it.each([
+    ['map', 'zy', 'fx'],
+    ['ranking', 'fx', 'zy'],
+  ])('becomes a %s if that is the later of two types that nodes create by additions alone', (type, earlier, later) => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    a.change(add('k', 1, earlier))
+    b.advance(10)
+    b.change(add('k', 1, later))
+    deliverAll(a, b)
+    expect(a.value('k').type).toBe(type)
+  })
+
   it('preserves the spelling of a number, sorts names, and does not inherit the expiry of a previous value', () => {
     const [node] = cluster(['a'] as const)
     node.change(add('n'), set('n', '007'))
