@@ -24,7 +24,7 @@ export class NodeAccess implements TlsOptions, Access {
   certificate: Certificate | undefined
   #secrets: Secrets = OPEN
   readonly #listeners = new Set<() => void>()
-  /** Why the present contents of a file are unusable. */
+  /** Why the node rejected the current version of each file. */
   readonly #rejections = new Map<FollowedFile, string>()
   readonly #timers: Timers
   readonly #logger: Logger

@@ -75,7 +75,8 @@ function canAdd({ latest }: PossibleUndo, right: KeyState, { current, nowMs }: S
   const wrong = latest.after
   const magnitude = Math.max(magnitudeOf(right, wrong), Math.abs(countOf(right) - countOf(wrong)))
   const isExact = magnitude <= Number.MAX_SAFE_INTEGER
-  return isExact && !hasExpired(wrong, nowMs) && (current.kind === 'counter' || isSameValue(wrong, current))
+  const isIdleOrIncremented = current.kind === 'counter' || isSameValue(wrong, current)
+  return isExact && isIdleOrIncremented && !hasExpired(wrong, nowMs)
 }
 
 /** The rule `exact`: adds the difference between the right and the wrong value. */
