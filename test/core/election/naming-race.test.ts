@@ -1,4 +1,4 @@
-/** `voters set` creates no second list beside an automatic selection, or beside the voters of former peers. */
+/** `voters set` creates no second list beside an automatic selection or the voters of former peers, and has no effect if it fails. */
 
 import { expect, it } from 'vitest'
 import { FOUND_BY_PEERS_MS } from '../../../src/core/election/base/former-peers.ts'
@@ -62,5 +62,19 @@ it('names the first voters only after former peers have had time to bring their 
   run(FOUND_BY_PEERS_MS - 1_000, a, b)
   expect(votersOf(b)).toBe('')
   run(1_000, a, b)
+  expect(votersOf(b)).toBe('b')
+})
+
+it('lets automatic voters follow the members after a `voters set` that has failed', () => {
+  const [a, b] = cluster(['a', 'b'] as const)
+  run(6_000, a, b)
+  const op = a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
+  run(8_500, a, b)
+  expect(a.refusals).toContainEqual({ op, code: 'ERR_NO_SUCH_MEMBER' })
+  a.agree('k')
+  run(500, a, b)
+  expect(votersOf(b)).toBe('a')
+  a.command({ kind: 'leave' })
+  run(3_000, a, b)
   expect(votersOf(b)).toBe('b')
 })

@@ -5,6 +5,7 @@
 
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
 import type { ElectionChange, SeatHolder, Seats } from '../../protocol/election-message.ts'
+import { COMMAND_MS_MAX } from './election-ports.ts'
 
 /** The most nominations that a node remembers. */
 const NOMINEES_MAX = 8
@@ -20,6 +21,11 @@ export const EPOCH_GAP: number = 100 * HLC_PER_MS
  * skew.
  */
 const CONCURRENT_SPAN = 70_000 * HLC_PER_MS
+/**
+ * A bootstrap of fixed voters that began this long before an automatic one has failed, HLC: its node would not have let
+ * the selection start otherwise. Half of the command's timeout allows for clocks that differ.
+ */
+const FAILED_SPAN = (COMMAND_MS_MAX / 2) * HLC_PER_MS
 
 /** The empty list. Sending it to a peer requests the peer's list. */
 export const NO_SEATS: Seats = { epoch: 0, holders: [] }
@@ -114,7 +120,8 @@ export class VoterList {
    */
   successorOf(nominee: Nominee): number | undefined {
     const concurrent = this.#nominees.filter(({ epoch }) => Math.abs(epoch - nominee.epoch) <= CONCURRENT_SPAN)
-    if (!concurrent.every(({ isAutomatic }) => isAutomatic)) return undefined
+    const isFixed = concurrent.some(({ epoch, isAutomatic }) => !isAutomatic && epoch > nominee.epoch - FAILED_SPAN)
+    if (isFixed) return undefined
     // The rule `rank`.
     return Math.max(...concurrent.map(({ epoch }) => epoch)) + 1
   }
