@@ -116,6 +116,15 @@ it('a write that was sent before the abort fails with maybeApplied', async () =>
   expect(await outcome).toMatchObject({ code: 'ERR_ABORTED', maybeApplied: true })
 })
 
+it('a write whose signal only fires the event is sent, and fails with maybeApplied', async () => {
+  const { time, kv } = await connected()
+  const { signal } = new AbortController()
+  const outcome = errorOf(kv.put('order', 'x', { signal }))
+  signal.dispatchEvent(new Event('abort'))
+  expect(await time.result(outcome)).toMatchObject({ code: 'ERR_ABORTED', maybeApplied: true })
+  expect(await time.result(kv.has('order'))).toBe(true)
+})
+
 it.each([false, true])('an embedded node gets no write that aborted while it waited (agree: %s)', async (agree) => {
   const { time, host } = await connected()
   const store = embeddedStore(host, string, async () => {}, { timers: time, clock: time })
