@@ -82,6 +82,8 @@ export class OpenLink {
 
   send(frame: Uint8Array): void {
     if (this.#hasSlept() && this.#urgentPing === undefined) this.#probe('dead')
+    // The confirmation goes first, so that a program that awaits a call finds its mirrors current.
+    this.#confirmAfterPause()
     this.#owner.transmit(frame)
   }
 

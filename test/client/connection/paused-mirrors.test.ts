@@ -67,6 +67,13 @@ describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
       expect(net.dialled).toEqual([A])
     })
 
+    it('has no age once a later call has been answered', async () => {
+      const { time, kv, mirror, pause } = await inSync(open, kind)
+      pause()
+      await time.result(kv.has('flags/'))
+      expect(mirror.ageMs).toBe(0)
+    })
+
     it('does not trust a frame that has waited in the socket, even after the connection has ended', async () => {
       const { time, net, kv, mirror, pause, holdReplies } = await inSync(open, kind)
       const read = kv.get('a')
