@@ -5,7 +5,6 @@
 
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
 import type { ElectionChange, SeatHolder, Seats } from '../../protocol/election-message.ts'
-import { COMMAND_MS_MAX } from './election-ports.ts'
 
 /** The most nominations that a node remembers. */
 const NOMINEES_MAX = 8
@@ -23,9 +22,9 @@ export const EPOCH_GAP: number = 100 * HLC_PER_MS
 const CONCURRENT_SPAN = 70_000 * HLC_PER_MS
 /**
  * A bootstrap of fixed voters that began this long before an automatic one has failed, HLC: its node would not have let
- * the selection start otherwise. Half of the command's timeout allows for clocks that differ.
+ * the selection start otherwise. This is half of the command timeout, to allow for clocks that differ.
  */
-const FAILED_SPAN = (COMMAND_MS_MAX / 2) * HLC_PER_MS
+const FAILED_SPAN = 4_000 * HLC_PER_MS
 
 /** The empty list. Sending it to a peer requests the peer's list. */
 export const NO_SEATS: Seats = { epoch: 0, holders: [] }
