@@ -7,7 +7,7 @@
 import { warnOnce } from '../client/calls/warnings.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { AddedMember } from './added-member.ts'
-import { contentsOf, untilAddedLinked, untilRecovered } from './group-waits.ts'
+import { contentsOf, type OtherContents, untilAddedLinked, untilRecovered } from './group-waits.ts'
 import type { LocalNode } from './local-node.ts'
 import { type NodeGroup, REPORT_WAIT_MS, type Sides } from './node-group.ts'
 import { checkGroups, type NodeContents, repeatedNode, warnOfSingleGroup } from './test-cluster.ts'
@@ -47,17 +47,29 @@ export class ClusterPartitions {
     return (node ?? [...this.#placed.values()].find(({ url }) => Number(url?.port) === port))?.name
   }
 
-  /** The data of the added members that are linked or have a side. Like paused nodes, silent ones do not count. */
-  async addedContents(): Promise<readonly NodeContents[]> {
-    const members = (await this.#findAdded()).filter(({ name, isLinked }) => isLinked || this.#placed.has(name))
-    const contents = members.map(async (member): Promise<NodeContents[]> => {
-      const answer = await member.status()
-      if (answer.kind === 'answered') return [contentsOf(member.name, answer.report)]
-      if (answer.kind === 'silent')
-        warnOnce(`converged does not wait for ${member.name}, which does not answer: is it frozen, or has it dialOnly?`)
-      return []
-    })
-    return (await Promise.all(contents)).flat()
+  /**
+   * Returns a function that reads the data of the added members that are linked or have a side. Like paused nodes, silent
+   * ones do not count. Each of them is asked only once, since it would use up the time of the wait.
+   */
+  async addedContents(): Promise<OtherContents> {
+    const silent = new Set<string>()
+    const read = async (): Promise<readonly NodeContents[]> => {
+      const members = (await this.#findAdded()).filter(({ name, isLinked }) => isLinked || this.#placed.has(name))
+      const contents = members.map(async (member): Promise<NodeContents[]> => {
+        const { name } = member
+        if (silent.has(name)) return []
+        const answer = await member.status()
+        // The nodes of the cluster have its data on their disks, however seldom the application syncs its own.
+        if (answer.kind === 'answered') return [contentsOf(name, { ...answer.report, logPendingBytes: 0 })]
+        if (answer.kind === 'ended') return []
+        silent.add(name)
+        warnOnce(`converged does not wait for ${name}, which does not answer: is it frozen, or has it dialOnly?`)
+        return []
+      })
+      return (await Promise.all(contents)).flat()
+    }
+    await read()
+    return read
   }
 
   /** Call it also when a partition ends, since a member may have joined meanwhile. */
@@ -79,6 +91,9 @@ export class ClusterPartitions {
     const answers = await Promise.all(added.map((member) => member.refuse(group.beyondCut(member.name))))
     const running = added.filter((_, at) => answers[at]?.kind !== 'ended').map(({ name }) => name)
     warnOfSingleGroup(groups, [...group.names, ...running])
+    const ended = groups.flat().filter((name) => !group.names.includes(name) && !running.includes(name))
+    for (const name of ended)
+      warnOnce(`${name} no longer listens at its address, and gets no side: give it a fixed port if it restarts`)
     for (const member of added) this.#placed.set(member.name, member)
   }
 

@@ -15,7 +15,7 @@ const SETTLE_WAIT_MS = 30_000
 /** Voters that all reach each other recover within this time, unless most of them have lost their disks. */
 const RECOVERY_WAIT_MS = 10_000
 
-type Others = () => Promise<readonly NodeContents[]>
+export type OtherContents = () => Promise<readonly NodeContents[]>
 
 /** Waits until the running nodes of each side reach each other. Resolves with the elapsed time in ms. */
 export function untilLinked(group: NodeGroup, limitMs: number = SETTLE_WAIT_MS): Promise<number> {
@@ -81,7 +81,7 @@ export async function untilConverged(
   group: NodeGroup,
   limitMs: number,
   sideOf?: string,
-  others?: Others,
+  others?: OtherContents,
 ): Promise<number> {
   let contents: readonly NodeContents[] = []
   const tookMs = await until(limitMs, async () => {
@@ -96,7 +96,7 @@ export async function untilConverged(
 }
 
 /** Like `untilConverged`, but a script must not pass because a node has failed, or has yet to begin its start. */
-export async function untilAllConverged(group: NodeGroup, limitMs: number, others?: Others): Promise<number> {
+export async function untilAllConverged(group: NodeGroup, limitMs: number, others?: OtherContents): Promise<number> {
   await group.untilChanged()
   return untilConverged(group, limitMs, undefined, others).finally(() => refuseFailures(group.nodes))
 }

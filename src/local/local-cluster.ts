@@ -155,7 +155,8 @@ class RunningCluster implements LocalCluster {
   }
 
   async converged(options?: ConvergedOptions): Promise<void> {
-    await untilAllConverged(this.#group, convergedTimeoutOf(options), () => this.#partitions.addedContents())
+    const limitMs = convergedTimeoutOf(options)
+    await untilAllConverged(this.#group, limitMs, await this.#partitions.addedContents())
   }
 
   log(name: string): string {

@@ -2,9 +2,12 @@
 
 import { expect, it } from 'vitest'
 import type { LocalCluster } from '../../src/local/index.ts'
+import { REPORT_WAIT_MS } from '../../src/local/node-group.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
+import { newFolder } from '../platform/folders.ts'
 import { atEnd } from '../support/cleanup.ts'
-import { startProcesses } from '../support/nodes.ts'
+import { startClient, startProcesses } from '../support/nodes.ts'
+import { spawnHearsay, urlOf } from '../support/programs.ts'
 import { warningsOf } from '../support/warnings.ts'
 
 async function embed(cluster: LocalCluster, name: string, options: object = {}): Promise<HearsayNode<unknown>> {
@@ -73,6 +76,36 @@ it('warns that it cannot compare a member that only dials out', async () => {
   const cluster = await startProcesses({ nodes: 1 })
   await embed(cluster, 'shop', { dialOnly: true })
   expect(await warningsOf(() => cluster.converged())).toEqual([expect.stringContaining('does not wait for shop')])
+})
+
+it('does not spend the time of converged on a frozen member', async () => {
+  // The first poll finds a write that is not yet on the disks.
+  const cluster = await startProcesses({ nodes: 2, fsync: 'interval', fsyncIntervalMs: 1_000 })
+  const frozen = spawnHearsay(['serve', '--name', 'frozen', '--listen', '127.0.0.1:0', '--seeds', cluster.urls.join()])
+  await startClient(await urlOf(frozen.stdout)).put('joined', true, { ack: 'all' })
+  frozen.pause()
+  await cluster.connect('n1').put('mode', 'night')
+  const warnings = await warningsOf(() => cluster.converged({ timeout: REPORT_WAIT_MS }))
+  expect(warnings).toEqual([expect.stringContaining('does not wait for frozen')])
+})
+
+it('does not wait for the disk of an added member', async () => {
+  const cluster = await startProcesses({ nodes: 1 })
+  const place = { name: 'web1', seeds: cluster.urls, listen: '127.0.0.1:0', dataDir: newFolder() }
+  const web1 = await createNode({ ...place, logLevel: 'silent', fsync: 'interval', fsyncIntervalMs: 60_000 })
+  atEnd(() => web1.close())
+  await web1.put('mode', 'night')
+  await cluster.converged({ timeout: 15_000 })
+  expect(await cluster.connect('n1').get('mode')).toBe('night')
+})
+
+it('warns if a partition names a member that is no longer at its address', async () => {
+  const cluster = await startProcesses({ nodes: 1 })
+  const web1 = await embed(cluster, 'web1')
+  await cluster.partition(['n1'], ['web1'])
+  await web1.close()
+  const warnings = await warningsOf(() => cluster.partition(['n1'], ['web1']))
+  expect(warnings).toContainEqual(expect.stringContaining('web1 no longer listens at its address'))
 })
 
 it('heals a partition that was not awaited', async () => {
