@@ -246,6 +246,17 @@ describe('a log that cannot replace a lost file', () => {
     return ends
   }
 
+  it('creates no file at first, so that a deletion of the folder can finish', () => {
+    const { on, log } = longLog(3)
+    on.disk.lose(FILES['the checkpoint'](on) ?? '', 'deleted')
+    const names = on.disk.names()
+    log.close(() => {})
+    pass(on, 100)
+    expect(on.disk.names()).toEqual(names)
+    pass(on, 1_000)
+    expect(filesOf(on.disk.names()).checkpoints).toHaveLength(1)
+  })
+
   it('closes with an error if the disk fails', () => {
     const running = longLog(3)
     running.on.disk.lose(FILES['the checkpoint'](running.on) ?? '', 'deleted')
