@@ -121,3 +121,13 @@ it('accepts a program that removes its only node while that refuses the successo
   const { violation } = await simulate({ seed: 1, nodes: 1, seconds: 10, faults, workload })
   expect(violation).toBeUndefined()
 })
+
+it('warns about a plain write after agreed calls, but not about a fixture', async () => {
+  async function workload(cluster: SimulatedCluster): Promise<void> {
+    await updateFixture(cluster)
+    await cluster.connect('n2').put('stock', 0)
+  }
+  const warnings = [expect.stringContaining('stock is written without `agree`')]
+  expect(await simulateQuietly({ ...SHORT, workload })).toMatchObject({ ok: true, warnings })
+  expect(await simulateQuietly({ ...SHORT, workload: updateFixture })).toMatchObject({ ok: true, warnings: [] })
+})
