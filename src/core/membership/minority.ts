@@ -15,6 +15,8 @@ import type { SeedTable } from './seed-table.ts'
 
 /** A new node counts towards a majority after this time at the latest. A deploy adds nodes for less than that. */
 const NEW_NODE_MS_MAX = 10 * 60_000
+/** A longer time between two heartbeats is a pause of the process, in which it has heard nobody. */
+const HEARTBEAT_GAP_MS_MAX = 2_000
 
 /** Whether the rule ignores this member. A seed is expected back, and may have restarted behind a partition. */
 export function isScaledDown(member: Member, seeds: SeedTable): boolean {
@@ -29,6 +31,8 @@ export class Minority {
   #missed = new Map<string, OriginId>()
   /** The latest step that began with missed members, in monotonic ms. */
   #missedMs = Number.NEGATIVE_INFINITY
+  /** For how long this node has heard a majority since it last missed a run, and the monotonic time up to which that is counted. */
+  #wait = { ms: 0, untilMs: 0 }
 
   constructor(members: MemberTable, effects: Effects, forgetAfterMs: number) {
     this.#members = members
@@ -73,6 +77,7 @@ export class Minority {
   miss(runs: readonly OriginId[]): void {
     const added = runs.slice(0, MEMBERS_MAX - this.#missed.size)
     if (added.length === 0) return
+    this.restartWait()
     for (const run of added) this.#missed.set(nameOf(run), run)
     this.#log()
   }
@@ -101,6 +106,20 @@ export class Minority {
       else if (isPresent(member.status) && !this.#isNew(member.heartbeat.origin, now)) heard++
     }
     return heard > unheard
+  }
+
+  /**
+   * Called with each heartbeat while this node hears a majority. Returns whether the missed members have had the time to
+   * return. A peer that still keeps them then has a longer `forgetAfterMs`, and the shortest one applies to the cluster.
+   */
+  waitWithMajority(nowMs: number): boolean {
+    const { ms, untilMs } = this.#wait
+    this.#wait = { ms: ms + Math.min(nowMs - untilMs, HEARTBEAT_GAP_MS_MAX), untilMs: nowMs }
+    return this.#wait.ms >= 2 * this.#forgetAfterMs
+  }
+
+  restartWait(): void {
+    this.#wait.ms = 0
   }
 
   #isNew(origin: OriginId, { wallMs }: Now): boolean {

@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster } from '../clusters.ts'
+import { run } from '../election/run-nodes.ts'
 import { checkpointOf, heldKeysOf, keysOf, put, refusalOf, restarted } from '../memory/short-memory.ts'
 import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -270,6 +271,36 @@ describe('the rule `witness`', () => {
     },
   )
 
+  /** Two pods have replaced two that were killed, and miss those. The server keeps them, since its `forgetAfterMs` is longer. */
+  function replacedPods() {
+    const server = ReplicaBench.ready('server', { replica: { ...replica, forgetAfterMs: 3_600_000 } })
+    const pod = (name: string): ReplicaBench => ReplicaBench.ready(name, { wallMs: server.wallMs, replica })
+    const killed = [pod('old1'), pod('old2')]
+    linkAll(server, ...killed)
+    runHeartbeats(3, server, ...killed)
+    cut(server, ...killed)
+    const first = pod('new1')
+    link(first, server)
+    runApart(FORGOTTEN, [server, first])
+    const second = pod('new2')
+    link(second, server, first)
+    runApart(FORGOTTEN, [server, first, second])
+    expect(first.replica.membership.forgetting.missedRuns).toHaveLength(2)
+    return [server, first, second] as const
+  }
+
+  it('a node with a longer forgetAfterMs does not keep a member once a majority has waited for it', () => {
+    const nodes = replacedPods()
+    runApart(FORGOTTEN, nodes)
+    expect(membersOf(nodes[0])).toEqual(['new1', 'new2'])
+    expect(nodes.flatMap(({ replica }) => replica.membership.forgetting.missedRuns)).toEqual([])
+  })
+
+  it('a pause of their processes does not count towards that wait', () => {
+    const { minority } = replacedPods()[1].replica.membership.forgetting
+    expect(minority.waitWithMajority(3_600_000)).toBe(false)
+  })
+
   it.each(['a', 'c'] as const)('an operator can forget the member at %s', (name) => {
     const nodes = overlapping(FORGOTTEN)
     nodes[name].command({ kind: 'forget', name: 'b' })
@@ -285,6 +316,13 @@ describe('the rule `witness`', () => {
       expect(replica.stalenessMs({ wallMs, monoMs })).toBeLessThan(3_000)
     },
   )
+
+  it('a first agreed call names the member that the nodes disagree about', () => {
+    const { a, c } = overlapping(60, { forgetAfterMs: 60_000 })
+    const op = c.agree('k')
+    run(12_000, a, c)
+    expect(c.reasons.get(op)).toContain('its nodes disagree about the members b;')
+  })
 
   it('a missed node announces the end of its run only with the heartbeat of the next one', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica })

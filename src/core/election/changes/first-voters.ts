@@ -193,6 +193,10 @@ export class FirstVoters {
 
   get #missingAnswers(): string {
     const missing = this.#missing
+    const disputed = this.#disputed
+    const isExplained = (name: string): boolean => disputed.includes(name) || this.#round?.answers.has(name) === true
+    if (disputed.length > 0 && missing.every(isExplained))
+      return `its nodes disagree about the members ${firstFew(disputed)}; if that lasts, start or forget those members, or ${SET_ADVICE}`
     const [them, theyAre, their] = missing.length === 1 ? ['it', 'it is', 'its'] : ['them', 'they are', 'their']
     return [
       `it selects them when its members answer, and ${firstFew(missing)} did not: start or upgrade ${them}, or check ${their} network and seeds`,
@@ -323,6 +327,13 @@ export class FirstVoters {
     const members = this.#members
     const known = members.join(' ')
     return members.filter((name) => this.#round?.answers.get(name)?.members !== known)
+  }
+
+  /** The names that only some of the reported memberships contain. */
+  get #disputed(): readonly string[] {
+    const reported = Array.from(this.#round?.answers.values() ?? [], ({ members }) => members.split(' '))
+    const lists = [this.#members, ...reported]
+    return [...new Set(lists.flat())].filter((name) => !lists.every((list) => list.includes(name)))
   }
 }
 
