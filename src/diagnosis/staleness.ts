@@ -14,11 +14,15 @@ const found = findingsOf('staleness')
 export function checkStaleness(inspections: readonly NodeInspection[]): readonly Finding[] {
   const up = inspections.filter(({ members }) => members.length > 0)
   if (up.length === 0) return []
-  const isStale = ({ status }: NodeInspection): boolean => (status.stalenessMs ?? Number.POSITIVE_INFINITY) > STALE_MS
+  const stale = up.filter(({ status }) => isStale(status))
   const minorities = minorityFindings(up)
-  if (minorities.length > 0 || up.some(isStale)) return [...minorities, ...up.filter(isStale).flatMap(staleFindings)]
+  if (minorities.length > 0 || stale.length > 0) return [...minorities, ...stale.flatMap(staleFindings)]
   const worstMs = Math.max(...up.map(({ status }) => status.stalenessMs ?? 0))
   return [found('ok', `reads are stale by at most ${duration(worstMs)}`)]
+}
+
+function isStale({ stalenessMs = Number.POSITIVE_INFINITY }: StatusReport): boolean {
+  return stalenessMs > STALE_MS
 }
 
 /** The members that hold the staleness back, as far as the stable time shows them. */
@@ -38,10 +42,17 @@ function minorityFindings(inspections: readonly NodeInspection[]): readonly Find
     const nodes = statuses.map(({ name }) => name)
     const keptBytes = Math.max(...statuses.map(({ memory }) => memory?.backlogBytes ?? 0))
     const keeps = `; ${byNumber(nodes, 'it keeps', 'each keeps up to')} ${size(keptBytes)} of expired and deleted entries, because the other side may have renewed them`
-    const what = `${namesOrCount(nodes)} may be cut off from the cluster: ${namesOrCount(names)} ${byNumber(names, 'was', 'were')} forgotten without a majority, so the staleness of their writes is unknown${keptBytes > 0 ? keeps : ''}`
-    const gone = byNumber(names, 'it is', 'they are')
-    const advice = `repair the network, and check that a seed leads to the other side; if ${gone} permanently gone${keptBytes > 0 ? ', and to release that memory' : ''}, run: hearsay forget ${missed}`
-    return found('fail', what, advice)
+    const forgotten = `${namesOrCount(names)} ${byNumber(names, 'was', 'were')} forgotten without a majority, so the staleness of their writes is unknown${keptBytes > 0 ? keeps : ''}`
+    const remedy = `if ${byNumber(names, 'it is', 'they are')} permanently gone${keptBytes > 0 ? ', and to release that memory' : ''}, run: hearsay forget ${missed}`
+    // A shop that has returned to its hubs is current, although it still misses another shop that is closed.
+    if (!statuses.some(isStale))
+      return found(
+        'warn',
+        `${namesOrCount(nodes)} ${byNumber(nodes, 'is', 'are')} current, but ${forgotten}`,
+        `this ends when ${byNumber(names, 'it returns', 'they return')}; ${remedy}`,
+      )
+    const what = `${namesOrCount(nodes)} may be cut off from the cluster: ${forgotten}`
+    return found('fail', what, `repair the network, and check that a seed leads to the other side; ${remedy}`)
   })
 }
 
