@@ -79,13 +79,16 @@ it('warns that it cannot compare a member that only dials out', async () => {
 })
 
 it('does not spend the time of converged on a frozen member', async () => {
-  // The first poll finds a write that is not yet on the disks.
-  const cluster = await startProcesses({ nodes: 2, fsync: 'interval', fsyncIntervalMs: 1_000 })
+  const cluster = await startProcesses({ nodes: 2 })
   const frozen = spawnHearsay(['serve', '--name', 'frozen', '--listen', '127.0.0.1:0', '--seeds', cluster.urls.join()])
   await startClient(await urlOf(frozen.stdout)).put('joined', true, { ack: 'all' })
   frozen.pause()
+  // The nodes differ at first, until n2 gets this write.
+  await cluster.connect('n2').admin.fault(['n1'])
   await cluster.connect('n1').put('mode', 'night')
+  const healed = cluster.sleep(300).then(() => cluster.connect('n2').admin.fault([]))
   const warnings = await warningsOf(() => cluster.converged({ timeout: REPORT_WAIT_MS }))
+  await healed
   expect(warnings).toEqual([expect.stringContaining('does not wait for frozen')])
 })
 
