@@ -78,3 +78,24 @@ it('lets automatic voters follow the members after a `voters set` that has faile
   run(3_000, a, b)
   expect(votersOf(b)).toBe('b')
 })
+
+it('keeps the voters fixed if their node is cut off before it has announced them', () => {
+  const all = cluster(['a', 'b', 'c', 'd', 'e'] as const)
+  const [a, b, c, d, e] = all
+  run(6_000, ...all)
+  const op = a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
+  a.endTurn()
+  while (votersOf(a) === '') {
+    for (const node of all) node.sync()
+    deliverOnce(...all)
+  }
+  isolate(a, b, c, d, e)
+  run(6_000, ...all)
+  expect([a.done.includes(op), votersOf(b)]).toEqual([true, ''])
+  b.agree('k')
+  run(9_000, ...all)
+  linkAll(...all)
+  run(10_000, ...all)
+  expect(all.map(votersOf)).toEqual(all.map(() => 'a b c'))
+  expect(b.replica.voting.election.hasFixedSeat).toBe(true)
+})

@@ -296,6 +296,15 @@ describe('the rule `witness`', () => {
     expect(nodes.flatMap(({ replica }) => replica.membership.forgetting.missedRuns)).toEqual([])
   })
 
+  it('that wait begins again when a node loses its majority', () => {
+    const [server, first, second] = replacedPods()
+    cut(second, server, first)
+    runApart(5, [server, first], [second])
+    link(second, server, first)
+    runApart(FORGOTTEN, [server, first, second])
+    expect(membersOf(server)).toContain('old1')
+  })
+
   it('a pause of their processes does not count towards that wait', () => {
     const { minority } = replacedPods()[1].replica.membership.forgetting
     expect(minority.waitWithMajority(3_600_000)).toBe(false)

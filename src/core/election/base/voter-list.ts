@@ -5,6 +5,7 @@
 
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
 import type { ElectionChange, SeatHolder, Seats } from '../../protocol/election-message.ts'
+import type { MemberStatus } from '../../protocol/message.ts'
 
 /** The most nominations that a node remembers. */
 const NOMINEES_MAX = 8
@@ -21,8 +22,8 @@ export const EPOCH_GAP: number = 100 * HLC_PER_MS
  */
 const CONCURRENT_SPAN = 70_000 * HLC_PER_MS
 /**
- * A bootstrap of fixed voters that began this long before an automatic one has failed, HLC: its node would not have let
- * the selection start otherwise. This is half of the command timeout, to allow for clocks that differ.
+ * A bootstrap of fixed voters that began this long before an automatic one has failed if its node is alive, HLC. That node
+ * would have announced its list otherwise. This is half of the command timeout, to allow for clocks that differ.
  */
 const FAILED_SPAN = 4_000 * HLC_PER_MS
 
@@ -39,6 +40,8 @@ export interface Nominee {
   readonly isAutomatic: boolean
   /** The index of its log record; `undefined` if an earlier run of this node accepted it, and may have voted since. */
   readonly index: number | undefined
+  /** The node that has sent it, which is not in the log. */
+  readonly by?: string
 }
 
 export class VoterList {
@@ -113,16 +116,24 @@ export class VoterList {
     return this.#nominees.find((one) => one.epoch === epoch && one.incarnation === holders[seat]?.incarnation)
   }
 
+  /** Whether the bootstrap with this epoch, or a concurrent one that may have succeeded, has asked this node for a fixed list. */
+  isNominatedAsFixed(epoch: number, statusOf: (node: string) => MemberStatus | undefined): boolean {
+    const hasFailed = ({ epoch: began, by }: Nominee): boolean =>
+      began <= epoch - FAILED_SPAN && by !== undefined && statusOf(by) === 'alive'
+    return this.#concurrentWith(epoch).some((one) => !one.isAutomatic && !hasFailed(one))
+  }
+
   /**
-   * The epoch for the first reconfiguration of this nominee's list; `undefined` if the list is fixed. It exceeds the
-   * epochs of all concurrent bootstraps, because the list of any of them may still arrive.
+   * The epoch for the first reconfiguration of this nominee's list. It exceeds the epochs of all concurrent bootstraps,
+   * because the list of any of them may still arrive.
    */
-  successorOf(nominee: Nominee): number | undefined {
-    const concurrent = this.#nominees.filter(({ epoch }) => Math.abs(epoch - nominee.epoch) <= CONCURRENT_SPAN)
-    const isFixed = concurrent.some(({ epoch, isAutomatic }) => !isAutomatic && epoch > nominee.epoch - FAILED_SPAN)
-    if (isFixed) return undefined
+  successorOf(nominee: Nominee): number {
     // The rule `rank`.
-    return Math.max(...concurrent.map(({ epoch }) => epoch)) + 1
+    return Math.max(...this.#concurrentWith(nominee.epoch).map(({ epoch }) => epoch)) + 1
+  }
+
+  #concurrentWith(epoch: number): readonly Nominee[] {
+    return this.#nominees.filter((one) => Math.abs(one.epoch - epoch) <= CONCURRENT_SPAN)
   }
 
   /**

@@ -118,7 +118,7 @@ export class VoterCommands {
     if (isAutomatic && !this.reports.isCurrentAt(from)) return
     const { incarnation, index = 0 } = voters.nominated(epoch, seat, () => {
       const nominee = { epoch, seat, incarnation: this.#ports.timestamp(now), isAgain, isAutomatic }
-      return { ...nominee, index: append({ kind: 'nominee', ...nominee }) }
+      return { ...nominee, by: from, index: append({ kind: 'nominee', ...nominee }) }
     })
     sendAfter(index, from, { kind: 'nominated', epoch, seat, incarnation })
   }
@@ -129,7 +129,9 @@ export class VoterCommands {
     const seats = bootstrap?.nominated(from, answer, now)
     if (bootstrap === undefined || seats === undefined) return
     this.#bootstrap = undefined
-    this.#ports.announce(seats, bootstrap.request.kind === 'automatic', now)
+    const { voters, statusOf } = this.#ports
+    const isAutomatic = bootstrap.request.kind === 'automatic' && !voters.isNominatedAsFixed(seats.epoch, statusOf)
+    this.#ports.announce(seats, isAutomatic, now)
     this.#endWhenAllVote(bootstrap.request.op, now)
   }
 

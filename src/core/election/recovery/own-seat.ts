@@ -341,11 +341,11 @@ export class OwnSeat {
 
   /** The rule `configuration`: only an automatic list starts with a configuration. */
   #firstPromises(nominee: Nominee): readonly Promised[] {
-    const { voters } = this.#ports
+    const { voters, statusOf } = this.#ports
     const kept = voters.state === 'first' ? (this.#voter?.promises() ?? []) : []
-    const next = voters.successorOf(nominee)
-    if (next === undefined) return kept.filter(({ name }) => name !== CONFIGURATION_LEASE)
-    return mergePromises([...kept, firstConfigurationLease(true, next)])
+    if (voters.isNominatedAsFixed(nominee.epoch, statusOf))
+      return kept.filter(({ name }) => name !== CONFIGURATION_LEASE)
+    return mergePromises([...kept, firstConfigurationLease(true, voters.successorOf(nominee))])
   }
 
   /** An earlier run chose the incarnation. The log shows no vote under it, but the disk may be an old copy. */
