@@ -5,17 +5,16 @@
 
 import type { ProgramCall } from './program-calls.ts'
 
-const PLAIN_WRITES: ReadonlySet<string> = new Set(['put', 'delete', 'batch'])
-
 /** Names only the first such key. */
 export function mixedWrites(calls: readonly ProgramCall[]): string[] {
   const agreedKeys = new Set<string>()
-  for (const { verb, subject } of calls) {
-    if (verb.startsWith('agreed ')) agreedKeys.add(subject)
-    else if (PLAIN_WRITES.has(verb) && agreedKeys.has(subject))
-      return [
-        `${subject} is written without \`agree\` after agreed calls, so updates of it can be lost: pass \`agree: true\``,
-      ]
+  for (const { verb, subject, written = [] } of calls) {
+    if (verb.startsWith('agreed ')) {
+      agreedKeys.add(subject)
+      continue
+    }
+    const key = written.find((one) => agreedKeys.has(one))
+    if (key !== undefined) return [`${key} is written without \`agree\` after agreed calls, so its updates can be lost`]
   }
   return []
 }

@@ -47,6 +47,8 @@ export interface ProgramCall {
   readonly verb: string
   /** Its first key, channel or lease; empty if it has none. */
   readonly subject: string
+  /** All keys that it writes, if it is a write. */
+  readonly written?: readonly string[] | undefined
   readonly isStanding: boolean
   readonly sentMs: number
   /** The time of the first answer, or at which the connection broke. Undefined until then. */
@@ -57,7 +59,9 @@ export interface ProgramCall {
 export function callOf(request: Request, client: string, node: string, sentMs: number): ProgramCall | undefined {
   if (UPKEEP.has(request.kind)) return undefined
   const isStanding = STANDING.has(request.kind)
-  return { client, node, verb: verbOf(request), subject: subjectOf(request), isStanding, sentMs, endedMs: undefined }
+  const written = request.kind === 'write' ? request.changes.map(({ key }) => key) : undefined
+  const subject = subjectOf(request)
+  return { client, node, verb: verbOf(request), subject, written, isStanding, sentMs, endedMs: undefined }
 }
 
 function verbOf(request: Request): string {

@@ -125,7 +125,10 @@ it('accepts a program that removes its only node while that refuses the successo
 it('warns about a plain write after agreed calls, but not about a fixture', async () => {
   async function workload(cluster: SimulatedCluster): Promise<void> {
     await updateFixture(cluster)
-    await cluster.connect('n2').put('stock', 0)
+    await cluster.connect('n2').batch([
+      { type: 'put', key: 'log', value: 'emptied' },
+      { type: 'put', key: 'stock', value: 0 },
+    ])
   }
   const warnings = [expect.stringContaining('stock is written without `agree`')]
   expect(await simulateQuietly({ ...SHORT, workload })).toMatchObject({ ok: true, warnings })
