@@ -58,6 +58,8 @@ interface Call extends ExpiryCall {
   readonly endMs: number
   /** Whether it created a value after its node had seen a large one emptied, perhaps by the removal of another node. */
   readonly recreates: boolean
+  /** Whether it has hidden a large value with a delete marker. */
+  readonly marksDelete: boolean
 }
 
 /** Makes each change in a call of its own. Returns `undefined` if it wrote nothing. */
@@ -68,6 +70,7 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const isPlain = node.value(key).size === 0
   const begins = node.value(key).type === undefined
   const isCounter = node.value(key).hasShards && node.value(key).type === 'plain'
+  const { deletedAt } = node.value(key).markers
   if (change === SET_KEEPING && !isCounter) return undefined
   node.change(change)
   const version = { origin: node.origin, time: latestWrites.get(node.origin) }
@@ -77,7 +80,9 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const role = node.value(key).type === undefined ? 'end' : roleOf(change)
   const markers = node.value(key).element(EXPIRY_MARKER).shards
   const recreates = begins && !isRequest && markers.some((one) => one.origin === node.origin && one.time > before)
-  return { time, role, isPlain: change.kind === 'put' ? !isCounter : isPlain, begins, version, seen, endMs, recreates }
+  const marksDelete = node.value(key).markers.deletedAt > deletedAt
+  const facts = { begins, version, seen, endMs, recreates, marksDelete }
+  return { time, role, isPlain: change.kind === 'put' ? !isCounter : isPlain, ...facts }
 }
 
 function roleOf(change: Change): Call['role'] {
@@ -116,7 +121,11 @@ function expectModelExpiry(first: readonly Change[], steps: readonly Step[], sma
   if (request === undefined || nodes[0].value(key).type === undefined) return
   // As in I30, a request that races with the creation of a value may be ignored.
   const isReplaced = calls.some((call) => call.recreates && !isSeen(request.seen, call.version))
-  if (!isReplaced) expectEnd(nodes, request.endMs)
+  // A put whose plain entry a concurrent delete has removed leaves only its marker, so the request races with a delete.
+  const isRemoved = (put: Call): boolean =>
+    calls.some((call) => call.role === 'end' && call.time > put.time && !isSeen(call.seen, put.version))
+  const isDeleted = calls.some((call) => call.marksDelete && !isSeen(request.seen, call.version) && isRemoved(call))
+  if (!isReplaced && !isDeleted) expectEnd(nodes, request.endMs)
 }
 
 describe.each([
@@ -143,6 +152,14 @@ it('converges if a request races with a new value on a node where another node h
     { at: 0, changes: [put('f0')], next: 'nothing' },
   ]
   expectModelExpiry([], steps, 1)
+})
+
+it('converges if a request races with a put over a large counter, and with a delete of that put', () => {
+  const steps: readonly Step[] = [
+    { at: 2, changes: [add('', 200_000), set(200_000)], next: 'nothing' },
+    { at: 0, changes: [DELETE, add('', 200_000), touch(200_000), add()], next: 'nothing' },
+  ]
+  expectModelExpiry([], steps, 0)
 })
 
 describe('a request on a plain value', () => {
