@@ -48,6 +48,9 @@ export class Recovery extends SceneChecker {
   }
 
   *probe(): Generator<number, void> {
+    // The nodes may still close a link that the last fault has stalled, and a message on it is then lost.
+    const { stalledUntilMs } = this.scene.network.traffic
+    if (stalledUntilMs > this.scene.world.nowMs) yield stalledUntilMs + LINK_CHOICE_MS
     if (this.#present.length < this.scene.nodes.length) return yield* this.#probeFastNodes()
     yield* this.eventually('members are right', () => this.#wrongMembership())
     yield* this.eventually('staleness is small', () => this.#wrongStaleness())

@@ -28,6 +28,8 @@ interface Process {
   readonly heard: Map<string, { readonly heartbeat: Heartbeat; readonly atMs: number }>
   /** How far the node's time was ahead of true time at its latest step; `undefined` until it has served. */
   offMs: number | undefined
+  /** The same at the latest step at which both that time and the machine's clock were within the tolerance. */
+  startingOffMs: number
   /** The true times of its latest step, and of the end of its latest pause. */
   steppedMs: number
   resumedMs: number
@@ -65,7 +67,13 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const process = getOrInsert(
       this.#processes,
       node.host,
-      (): Process => ({ heard: new Map(), offMs: undefined, steppedMs: world.nowMs, resumedMs: world.nowMs }),
+      (): Process => ({
+        heard: new Map(),
+        offMs: undefined,
+        startingOffMs: 0,
+        steppedMs: world.nowMs,
+        resumedMs: world.nowMs,
+      }),
     )
     if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
     process.steppedMs = world.nowMs
@@ -73,8 +81,10 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const relearnedMs = this.#relearnedLeadMs.get(node)
     if (relearnedMs !== undefined)
       this.#relearnedLeadMs.set(node, Math.max(relearnedMs, latestHeardMs(node) - SIM_EPOCH_MS - world.nowMs))
+    const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
+    const isNearlyRight = Math.abs(offMs) <= EARLY_MS_MAX && Math.abs(node.clock.offMs) <= EARLY_MS_MAX
+    if (isNearlyRight) process.startingOffMs = offMs
     if (node.isServing) {
-      const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
@@ -101,6 +111,8 @@ export class BelievedClocks extends SceneChecker implements Checker {
   #checkTime(node: SimNode, process: Process, offMs: number): void {
     const isStart = process.offMs === undefined
     const jumpMs = offMs - (process.offMs ?? 0)
+    // A jump within the tolerance goes unnoticed, also while the node starts.
+    if (isStart && Math.abs(offMs - process.startingOffMs) <= EARLY_MS_MAX) return
     if (Math.abs(jumpMs) <= EARLY_MS_MAX || Math.abs(offMs) <= EARLY_MS_MAX) return
     const witnesses = this.#witnessesOf(node, process)
     const by = `${node.name} takes a time that is off by ${Math.round(offMs)} ms, after hearing ${witnesses.join(', ')}`
