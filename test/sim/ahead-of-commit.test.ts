@@ -29,8 +29,10 @@ function fullCache(...writes: readonly Entry[]) {
   }
   const { replica } = ReplicaBench.ready('a', { replica: { memoryBytesMax: LIMIT_BYTES, evictPrefixes: ['k'] } })
   const memoryBytes = vi.spyOn(replica.store, 'memoryBytes', 'get').mockReturnValue(1.1 * LIMIT_BYTES)
-  const step = (input: object, ...effects: object[]): void =>
+  const step = (input: object, ...effects: object[]): void => {
+    ledger.shortages.stepped(replica, input as Input, effects as Effect[])
     ledger.stepped({ name: 'a', host: { replica } } as SimNode, input as Input, effects as Effect[], 0)
+  }
   const log = (record: Partial<LogRecord>): void => step({ kind: 'turn' }, { kind: 'append', record })
   const mergeAhead = (entry: Entry): void => log({ kind: 'commit', exchange: 0, entries: [entry] })
   return { ledger, memoryBytes, step, log, mergeAhead }

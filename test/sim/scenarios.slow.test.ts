@@ -72,6 +72,13 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
   it.each([
     { scenario: 'brisk', seed: 598898340, shortMemory: false, event: 'two small steps of a clock during a start' },
     { scenario: 'brisk', seed: 598898902, shortMemory: false, event: 'a frame that is delayed beyond the last fault' },
+    { scenario: 'combined', seed: 598897624, shortMemory: false, event: 'a relayed exchange with a full node' },
+    {
+      scenario: undefined,
+      seed: 598897627,
+      shortMemory: true,
+      event: 'a full cache that refuses writes for its clock',
+    },
     { scenario: 'combined', seed: 2033, shortMemory: false, event: 'a read between two attempts of a write' },
     { scenario: 'combined', seed: 270500263, shortMemory: false, event: 'a limit that is lifted as the nodes agree' },
     { scenario: undefined, seed: 270700040, shortMemory: false, event: 'a restart on a disk without any space' },

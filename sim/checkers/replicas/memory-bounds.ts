@@ -210,6 +210,8 @@ export class MemoryBounds extends SceneChecker implements Checker {
     this.#bytesBeforeTurn.delete(replica)
     if (store.memoryBytes <= Math.max(bytesBefore, CACHE_FACTOR * limitBytes + TURN_SLACK_BYTES)) return
     if (bytesOutsideCache(replica) >= NEARLY_FULL_SHARE * limitBytes) return
+    // A node with a wrong clock has accepted no write. It has grown by replication, which `#checkCeiling` bounds.
+    if (replica.clockSkewDetector.state === 'ahead') return
     if (this.isExempt('admissionDuringMerge', store.isApplying)) return
     throw this.broken(`the cache of ${name} grows to ${store.memoryBytes} bytes, and its limit is ${limitBytes}`)
   }
