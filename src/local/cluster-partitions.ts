@@ -49,7 +49,7 @@ export class ClusterPartitions {
 
   /**
    * Returns a function that reads the data of the added members that are linked or have a side. Like paused nodes, silent
-   * ones do not count. Each of them is asked only once, since it would use up the time of the wait.
+   * ones do not count. A silent member is not asked again, because each attempt would use up the timeout.
    */
   async addedContents(): Promise<OtherContents> {
     const silent = new Set<string>()

@@ -1,6 +1,7 @@
 /**
  * The rule `witness`: a node that was cut off has measured its own absence as the silence of others. So no timeout, neither
  * this node's nor that of a minority, ends the membership of a node that is known to have run within `forgetAfterMs`.
+ * If the nodes differ in that option, the shortest one eventually applies (`minority.ts`).
  */
 
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
