@@ -163,7 +163,9 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const bytes = store.memoryBytes < limitBytes ? store.memoryBytes : fixedBytesOf(host.replica)
     const isExchange = input.changes.reduce((sum, change) => sum + addedValueBytes(change, store), 0) < 0
     this.#beforeWrites.set(input, { bytes, limitBytes, isExchange, isApplying: store.isApplying, newKeys })
-    if (!host.replica.isTurnOpen) this.#bytesBeforeTurn.set(host.replica, store.memoryBytes)
+    // A node whose clock is ahead refuses the write. It can still grow by replication, which only a ceiling bounds.
+    const mayAccept = host.replica.clockSkewDetector.state !== 'ahead'
+    if (mayAccept && !host.replica.isTurnOpen) this.#bytesBeforeTurn.set(host.replica, store.memoryBytes)
   }
 
   #checkAdmission({ name }: SimNode, replica: Replica, input: Write): void {
@@ -210,8 +212,6 @@ export class MemoryBounds extends SceneChecker implements Checker {
     this.#bytesBeforeTurn.delete(replica)
     if (store.memoryBytes <= Math.max(bytesBefore, CACHE_FACTOR * limitBytes + TURN_SLACK_BYTES)) return
     if (bytesOutsideCache(replica) >= NEARLY_FULL_SHARE * limitBytes) return
-    // A node with a wrong clock has accepted no write. It has grown by replication, which `#checkCeiling` bounds.
-    if (replica.clockSkewDetector.state === 'ahead') return
     if (this.isExempt('admissionDuringMerge', store.isApplying)) return
     throw this.broken(`the cache of ${name} grows to ${store.memoryBytes} bytes, and its limit is ${limitBytes}`)
   }
