@@ -62,6 +62,7 @@ function ancestorsOf(name: string): readonly string[] {
 /** A value that is not a number revokes all tokens. */
 function toSeconds(value: Uint8Array | undefined): number {
   if (value === undefined) return Number.NEGATIVE_INFINITY
-  const seconds = Number.parseFloat(new TextDecoder().decode(value))
+  const text = new TextDecoder().decode(value).trim()
+  const seconds = text === '' ? Number.NaN : Number(text)
   return Number.isNaN(seconds) ? Number.POSITIVE_INFINITY : seconds
 }

@@ -45,6 +45,16 @@ describe('a revocation', () => {
     expect(all.ttl).toBeUndefined()
   })
 
+  it.each([
+    ['1800000000', 1_800_000_000],
+    ['1800000000.5\r\n', 1_800_000_000.5],
+    ['2027-01-05T00:00:00Z', Number.POSITIVE_INFINITY],
+    ['1 lost laptop', Number.POSITIVE_INFINITY],
+    [' ', Number.POSITIVE_INFINITY],
+  ])('with the value %j lasts until %d', (text, until) => {
+    expect(revokedUntil('shop', read(new TextEncoder().encode(text)))).toBe(until)
+  })
+
   it('does not affect tokens issued after it, until the next revocation', () => {
     const first = revocationOf(undefined, NOW_MS, NOW_MS)
     const until = (name: string): number => revokedUntil(name, read(first.value))
