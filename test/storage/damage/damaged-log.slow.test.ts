@@ -1,15 +1,18 @@
 /** A damaged log continues behind its valid prefix. The valid records behind the damage are passed on separately. */
 
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { QUARANTINE_PREFIX } from '../../../src/storage/damage/quarantine.ts'
 import { segmentName } from '../../../src/storage/format/segment.ts'
 import { depth } from '../../support/depth.ts'
+import { logRecord } from '../arbitraries.ts'
 import { factsOfPrefixes, filesOf, stateAfter } from '../checkpoint/model-state.ts'
 import {
   appendAll,
   bench,
+  bytesOf,
   close,
   damaged,
   type Image,
@@ -51,6 +54,17 @@ describe('a damaged log', () => {
       expect(again.records).toEqual([])
       expect(again.salvaged).toEqual(records.slice(1))
     }
+  })
+
+  it('can read a quarantined record of any kind', () => {
+    fc.assert(
+      fc.property(logRecord, (record) => {
+        const intact = bytesOf(imageOf([record], true), FIRST)
+        const { report } = openDamaged(new Map([[QUARANTINE_PREFIX + FIRST, intact]]))
+        expect(report?.unread).toEqual([])
+      }),
+      { numRuns: depth(500, 5_000) },
+    )
   })
 
   it('continues after its valid prefix, and passes on the quarantined records at each start', () => {
