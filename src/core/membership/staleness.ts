@@ -29,6 +29,8 @@ interface Bound {
   readonly newcomer: { readonly run: OriginId; readonly since: Instant } | undefined
   /** The version of the latest view of this node that the member has shared. */
   sharedVersion: number
+  /** The member's heartbeat at the latest `update`. */
+  heartbeat?: Heartbeat
   /** The version of the first view without this member; `undefined` while it is one. */
   goneVersion: number | undefined
 }
@@ -102,7 +104,10 @@ export class Staleness {
       if (member === undefined) continue
       const measuredMs = this.#measuredMs(member, bound, now)
       if (measuredMs < ageOf(bound.since, now)) bound.since = before(now, measuredMs)
-      bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
+      // An old `joining` shares no later view: the member may since have copied the writes of one that is gone.
+      const isOldJoin = member.heartbeat.joining && member.heartbeat === bound.heartbeat
+      if (!isOldJoin) bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
+      bound.heartbeat = member.heartbeat
       // A member that has stopped cleanly has handed over what it knew.
       if (member.status !== 'left') sharedByAllVersion = Math.min(sharedByAllVersion, bound.sharedVersion)
     }

@@ -65,6 +65,22 @@ describe('the staleness while the members change', () => {
     expect(stalenessOf(a)).toBeGreaterThanOrEqual(a.monoMs - joinedMs)
   })
 
+  it('counts a forgotten member until a joining one, which may have copied its writes, is heard again', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const joiner = ReplicaBench.ready('c', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    a.receive(joiner, { kind: 'gossip', updates: [] })
+    isolate(b, a)
+    a.advance(1_200)
+    a.command({ kind: 'forget', name: 'b' })
+    const counted = () => a.replica.staleness.toSend(a).map(({ name }) => name)
+    a.advance(1_200)
+    expect(counted()).toEqual(['b', 'c'])
+    joiner.advance(2_400)
+    a.receive(joiner, { kind: 'gossip', updates: [] })
+    a.advance(200)
+    expect([joiner.replica.isJoining, counted()]).toEqual([true, ['c']])
+  })
+
   it('is unknown when a forgotten member returns, whose writes may be of any age', () => {
     const [a, , c] = returningNode()
     expect(stalenessOf(a)).toBeLessThan(2_500)
