@@ -71,6 +71,7 @@ describe('a scenario that is generated from the seed', () => {
 describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
   it.each([
     { scenario: 'away', seed: 178389209, shortMemory: false, event: 'a member that was last heard while joining' },
+    { scenario: 'brisk', seed: 178389769, shortMemory: false, event: 'a new element at a node that lacks its touch' },
     { scenario: 'brisk', seed: 598898340, shortMemory: false, event: 'two small steps of a clock during a start' },
     { scenario: 'brisk', seed: 598898902, shortMemory: false, event: 'a frame that is delayed beyond the last fault' },
     { scenario: 'combined', seed: 598897624, shortMemory: false, event: 'a relayed exchange with a full node' },

@@ -157,14 +157,14 @@ export class ExpiringTotals {
     if (this.#agreedMs.has(ask)) return knows(ask, change) || change === ask || this.#joinsInTime(change, ask)
     if (ask.role !== 'touch') return false
     const concurrent = this.#calls.filter((call) => call !== ask && !knows(ask, call) && !knows(call, ask))
-    if (concurrent.some(setsExpiry)) return false
+    if (concurrent.some(setsExpiry) || this.#isCorrectedWithout(change, ask)) return false
     if (knows(change, ask)) return this.#joinsInTime(change, ask)
     // The run may have written its shard again, without the expiry.
     const run = lettersOf(change.version.origin)
     const isRewritten = concurrent.some(
       (call) => call.element === change.element && lettersOf(call.version.origin) === run,
     )
-    return knows(ask, change) && !isRewritten && !this.#isCorrectedWithout(change, ask)
+    return knows(ask, change) && !isRewritten
   }
 
   /** Whether the upkeep of a node that lacked `ask` has since given an entry of the change a later expiry. */
