@@ -26,7 +26,7 @@ const REQUEST_MS = 8_000
 const LEASES_END_MS: number = LEASE_MS_MAX * VOTER_MARGIN
 /** Nodes with the option `voters` start their bootstraps this far apart, ordered by name, so that only one list is created. */
 const STAGGER_MS = 500
-const SET_ADVICE = `name the voters with \`admin.setVoters(names)\` or \`hearsay voters set NAME…\`, but ${FIRST_VOTERS_RISK}`
+const SET_ADVICE = `name the voters with \`admin.setVoters(names)\` on a client, \`setVoters(names)\` on a node, or \`hearsay voters set NAME…\`, but ${FIRST_VOTERS_RISK}`
 const AWAITS_PEERS = 'this node has just started, and waits a few seconds for members of a former cluster'
 const AFTER_RESTORE = 'a lease from before the restore may still be held'
 const ABORTED: Refusal = { code: 'ERR_ABORTED', reason: 'the caller aborted the call' }
@@ -201,7 +201,7 @@ export class FirstVoters {
     return [
       `it selects them when its members answer, and ${firstFew(missing)} did not: start or upgrade ${them}, or check ${their} network and seeds`,
       `if ${theyAre} gone for good, forget ${them} or ${SET_ADVICE}`,
-      'calling `admin.autoVoters()` or running `hearsay voters auto` during the set-up, while all members are up, avoids this wait',
+      'calling `autoVoters()` on a node or running `hearsay voters auto` during the set-up, while all members are up, avoids this wait',
     ].join('; ')
   }
 
