@@ -29,10 +29,17 @@ interface Bound {
   readonly newcomer: { readonly run: OriginId; readonly since: Instant } | undefined
   /** The version of the latest view of this node that the member has shared. */
   sharedVersion: number
-  /** The member's heartbeat at the latest `update`. */
-  heartbeat?: Heartbeat
-  /** The version of the first view without this member; `undefined` while it is one. */
-  goneVersion: number | undefined
+  /** When the member made its latest heartbeat that says `joining`, in Unix ms. It had no writes then. */
+  emptyAtMs: number
+  /** `undefined` while it is a member. */
+  departure: Departure | undefined
+}
+
+interface Departure {
+  /** The version of the first view without the member. */
+  readonly version: number
+  /** When `update` first saw that view, in Unix ms. */
+  atMs?: number
 }
 
 export class Staleness {
@@ -63,7 +70,7 @@ export class Staleness {
     let boundMs = 0
     for (const name of names) {
       const bound = this.#bounds.get(name)
-      if (bound === undefined || bound.goneVersion !== undefined) return undefined
+      if (bound === undefined || bound.departure !== undefined) return undefined
       boundMs = Math.max(boundMs, this.#boundMs(name, bound, now))
     }
     return reported(boundMs)
@@ -85,10 +92,10 @@ export class Staleness {
     for (const member of this.#members.values()) {
       const bound = this.#bounds.get(member.name)
       if (bound === undefined) this.#bounds.set(member.name, this.#firstBoundOf(member))
-      else bound.goneVersion = undefined
+      else bound.departure = undefined
     }
     for (const [name, bound] of this.#bounds)
-      if (this.#members.get(name) === undefined) bound.goneVersion ??= membershipVersion
+      if (this.#members.get(name) === undefined) bound.departure ??= { version: membershipVersion }
   }
 
   /**
@@ -98,20 +105,18 @@ export class Staleness {
   update(own: Heartbeat, knowsMembers: boolean, disputes: Disputes, now: Now): void {
     this.followMembers()
     this.#views.record(own, disputes)
-    let sharedByAllVersion = Number.POSITIVE_INFINITY
+    const holders: Bound[] = []
     for (const [name, bound] of this.#bounds) {
       const member = this.#members.get(name)
       if (member === undefined) continue
       const measuredMs = this.#measuredMs(member, bound, now)
       if (measuredMs < ageOf(bound.since, now)) bound.since = before(now, measuredMs)
-      // An old `joining` shares no later view: the member may since have copied the writes of one that is gone.
-      const isOldJoin = member.heartbeat.joining && member.heartbeat === bound.heartbeat
-      if (!isOldJoin) bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
-      bound.heartbeat = member.heartbeat
+      if (member.heartbeat.joining) bound.emptyAtMs = member.heartbeat.wallMs
+      bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
       // A member that has stopped cleanly has handed over what it knew.
-      if (member.status !== 'left') sharedByAllVersion = Math.min(sharedByAllVersion, bound.sharedVersion)
+      if (member.status !== 'left') holders.push(bound)
     }
-    this.#dropDeparted(sharedByAllVersion, now)
+    this.#dropDeparted(holders, now)
     this.#allSince = knowsMembers ? before(now, this.ofAllMs(now) ?? UNKNOWN) : NEVER
   }
 
@@ -127,8 +132,9 @@ export class Staleness {
     for (const { name, boundMs = UNKNOWN } of bounds) {
       const since = before(askedAt, boundMs)
       const bound = this.#bounds.get(name)
-      const goneVersion = this.#membershipVersion
-      if (bound === undefined) this.#bounds.set(name, { since, newcomer: undefined, sharedVersion: -1, goneVersion })
+      const departure = { version: this.#membershipVersion }
+      if (bound === undefined)
+        this.#bounds.set(name, { since, newcomer: undefined, sharedVersion: -1, emptyAtMs: NEVER.wallMs, departure })
       else if (ageOf(since, now) < ageOf(bound.since, now)) bound.since = since
     }
   }
@@ -141,14 +147,14 @@ export class Staleness {
 
   #measuredMs(member: Member, { newcomer }: Bound, now: Now): number {
     const lagMs = this.#ofCurrentRunMs(member, now)
-    const hasSharedView = this.#sharedVersionOf(member) !== undefined
+    // A joining member has no writes, so its view does not matter.
+    const hasSharedView = member.heartbeat.joining || this.#sharedVersionOf(member) !== undefined
     const newcomerSince = newcomer?.run === member.heartbeat.origin ? newcomer.since : NEVER
     return hasSharedView ? lagMs : Math.max(lagMs, ageOf(newcomerSince, now))
   }
 
-  /** The rule `view`. A joining member has no writes, so its view does not matter. */
+  /** The rule `view`. A joining member announces no stable time, and so shares no view. */
   #sharedVersionOf({ heartbeat }: Member): number | undefined {
-    if (heartbeat.joining) return this.#membershipVersion
     return heartbeat.localStableTime < 0 ? undefined : this.#views.versionOf(heartbeat.viewHash)
   }
 
@@ -161,21 +167,29 @@ export class Staleness {
     return {
       since: wasJoining ? before(this.#allSince, bornEarlierMs) : NEVER,
       newcomer: isFirstRun ? { run: heartbeat.origin, since: this.#allSince } : undefined,
-      sharedVersion: wasJoining ? this.#membershipVersion : -1,
-      goneVersion: undefined,
+      sharedVersion: -1,
+      emptyAtMs: wasJoining ? firstHeartbeat.wallMs : NEVER.wallMs,
+      departure: undefined,
     }
   }
 
-  /** The rule `departed`. An absent member shares no new view, so former members accumulate until it is back. */
-  #dropDeparted(sharedByAllVersion: number, now: Now): void {
+  /**
+   * The rule `departed`. `holders` are the members that may have a former member's writes. An absent one shares no new
+   * view, so former members accumulate until it is back.
+   */
+  #dropDeparted(holders: readonly Bound[], now: Now): void {
     let oldest: Bound | undefined
     for (const [name, bound] of this.#bounds) {
-      if (bound.goneVersion === undefined) continue
-      if (bound.goneVersion <= sharedByAllVersion) this.#bounds.delete(name)
+      const { departure } = bound
+      if (departure === undefined) continue
+      departure.atMs ??= now.wallMs
+      const { version, atMs } = departure
+      if (holders.every(({ sharedVersion, emptyAtMs }) => sharedVersion >= version || emptyAtMs >= atMs))
+        this.#bounds.delete(name)
       else if (oldest === undefined) oldest = bound
       else if (this.#bounds.size - this.#members.size > DEPARTED_MAX) {
         if (ageOf(bound.since, now) > ageOf(oldest.since, now)) oldest.since = bound.since
-        oldest.goneVersion = Math.max(oldest.goneVersion ?? 0, bound.goneVersion)
+        if (version >= (oldest.departure?.version ?? 0)) oldest.departure = departure
         this.#bounds.delete(name)
       }
     }

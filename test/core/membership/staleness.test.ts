@@ -75,10 +75,24 @@ describe('the staleness while the members change', () => {
     const counted = () => a.replica.staleness.toSend(a).map(({ name }) => name)
     a.advance(1_200)
     expect(counted()).toEqual(['b', 'c'])
-    joiner.advance(2_400)
+    for (let i = 0; i < 2; i++) joiner.advance(1_200)
     a.receive(joiner, { kind: 'gossip', updates: [] })
     a.advance(200)
     expect([joiner.replica.isJoining, counted()]).toEqual([true, ['c']])
+  })
+
+  it('still counts a forgotten member when an earlier heartbeat of a joining one arrives late', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const joiner = ReplicaBench.ready('c', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    a.receive(joiner, { kind: 'gossip', updates: [] })
+    isolate(b, a)
+    joiner.advance(1_200)
+    a.advance(2_400)
+    a.command({ kind: 'forget', name: 'b' })
+    a.advance(200)
+    a.receive(joiner, { kind: 'gossip', updates: [] })
+    a.advance(200)
+    expect(a.replica.staleness.toSend(a).map(({ name }) => name)).toEqual(['b', 'c'])
   })
 
   it('is unknown when a forgotten member returns, whose writes may be of any age', () => {
