@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { parsePlan, planText } from '../../sim/plan/plan-text.ts'
 import { drawPlan, SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { Recorder } from '../../sim/report/recorder.ts'
 import { runPlan } from '../../sim/run/run.ts'
 import { runScenario, SCENARIOS, STORY_FAMILIES, scenarioOf, scenarioPlan } from '../../sim/scenarios/index.ts'
 import { runSeed } from '../../sim/soak/soak.ts'
@@ -72,6 +73,12 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
   it.each([
     { scenario: 'away', seed: 178389209, shortMemory: false, event: 'a member that was last heard while joining' },
     { scenario: 'brisk', seed: 178389769, shortMemory: false, event: 'a new element at a node that lacks its touch' },
+    {
+      scenario: 'key-history',
+      seed: 178389161,
+      shortMemory: false,
+      event: 'a cursor behind the entries of a full node',
+    },
     { scenario: 'brisk', seed: 598898340, shortMemory: false, event: 'two small steps of a clock during a start' },
     { scenario: 'brisk', seed: 598898902, shortMemory: false, event: 'a frame that is delayed beyond the last fault' },
     { scenario: 'combined', seed: 598897624, shortMemory: false, event: 'a relayed exchange with a full node' },
@@ -124,5 +131,13 @@ describe('a device that reloads and reaches a node that is behind', () => {
   it('does not show a value again that was missing from a complete download', async () => {
     const { violation } = await runScenario('mirrored-batches', scenarioPlan('mirrored-batches', 810_001))
     expect(violation).toBeUndefined()
+  })
+})
+
+describe.runIf(IS_FULL_DEPTH)('a run in which nodes restart', () => {
+  it('is the same when it is recorded for a report', async () => {
+    const plan = scenarioPlan('key-history', 178_389_161)
+    const recorded = await runScenario('key-history', plan, { recorder: new Recorder({ withFrames: false }) })
+    expect(recorded.traceHash).toBe((await runScenario('key-history', plan)).traceHash)
   })
 })
