@@ -201,7 +201,7 @@ export class FirstVoters {
     return [
       `it selects them when its members answer, and ${firstFew(missing)} did not: start or upgrade ${them}, or check ${their} network and seeds`,
       `if ${theyAre} gone for good, forget ${them} or ${SET_ADVICE}`,
-      'calling `autoVoters()` on a node or running `hearsay voters auto` during the set-up, while all members are up, avoids this wait',
+      'calling `admin.autoVoters()` on a client or `autoVoters()` on a node, or running `hearsay voters auto`, during the set-up while all members are up avoids this wait',
     ].join('; ')
   }
 
