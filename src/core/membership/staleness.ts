@@ -112,6 +112,8 @@ export class Staleness {
       const measuredMs = this.#measuredMs(member, bound, now)
       if (measuredMs < ageOf(bound.since, now)) bound.since = before(now, measuredMs)
       if (member.heartbeat.joining) bound.emptyAtMs = member.heartbeat.wallMs
+      // A clock that is ahead must not prolong the join.
+      bound.emptyAtMs = Math.min(bound.emptyAtMs, now.wallMs)
       bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
       // A member that has stopped cleanly has handed over what it knew.
       if (member.status !== 'left') holders.push(bound)

@@ -95,6 +95,19 @@ describe('the staleness while the members change', () => {
     expect(a.replica.staleness.toSend(a).map(({ name }) => name)).toEqual(['b', 'c'])
   })
 
+  it('counts a forgotten member beside one that has joined earlier with a clock that is ahead', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const { heartbeat } = ReplicaBench.ready('c', { wallMs: a.wallMs + 20_000, replica: { hasSeeds: true } }).replica
+    a.receive(heartbeat, { kind: 'gossip', updates: [] })
+    a.advance(200)
+    a.receive({ ...heartbeat, sequence: heartbeat.sequence + 1, joining: false }, { kind: 'gossip', updates: [] })
+    isolate(b, a)
+    a.advance(1_200)
+    a.command({ kind: 'forget', name: 'b' })
+    a.advance(200)
+    expect(a.replica.staleness.toSend(a).map(({ name }) => name)).toEqual(['b', 'c'])
+  })
+
   it('is unknown when a forgotten member returns, whose writes may be of any age', () => {
     const [a, , c] = returningNode()
     expect(stalenessOf(a)).toBeLessThan(2_500)

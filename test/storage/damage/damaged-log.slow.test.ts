@@ -61,7 +61,7 @@ describe('a damaged log', () => {
       fc.property(logRecord, (record) => {
         const intact = bytesOf(imageOf([record], true), FIRST)
         const { report } = openDamaged(new Map([[QUARANTINE_PREFIX + FIRST, intact]]))
-        expect(report?.unread).toEqual([])
+        expect(report).toMatchObject({ unread: [] })
       }),
       { numRuns: depth(500, 5_000) },
     )
