@@ -79,6 +79,8 @@ describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
       shortMemory: false,
       event: 'a cursor behind the entries of a full node',
     },
+    { scenario: 'older-peers', seed: 178389140, shortMemory: false, event: 'a tombstone that a full node gets twice' },
+    { scenario: undefined, seed: 178389088, shortMemory: true, event: 'a stable time that has just become unknown' },
     { scenario: 'brisk', seed: 598898340, shortMemory: false, event: 'two small steps of a clock during a start' },
     { scenario: 'brisk', seed: 598898902, shortMemory: false, event: 'a frame that is delayed beyond the last fault' },
     { scenario: 'combined', seed: 598897624, shortMemory: false, event: 'a relayed exchange with a full node' },
