@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs'
 const COMMIT_FILE = 'dist/src/commit.json'
 
 /**
- * For example `0.8.0+1a2b3c4d`, or `0.8.0+1a2b3c4d-dirty` with uncommitted changes. Without the commit if it was built
+ * For example `0.9.0+1a2b3c4d`, or `0.9.0+1a2b3c4d-dirty` with uncommitted changes. Without the commit if it was built
  * outside of a clone, and `unknown` if package.json is not next to the code, as in a bundle.
  */
 export function programVersion(): string {

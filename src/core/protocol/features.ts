@@ -16,6 +16,7 @@ export const RELEASE_NAMES = [
   '0.6.0',
   '0.7.0',
   '0.8.0',
+  '0.9.0',
 ] as const
 export type ReleaseName = (typeof RELEASE_NAMES)[number]
 
