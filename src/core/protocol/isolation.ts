@@ -15,14 +15,12 @@ export function isStray(status: StatusReport): boolean {
 export function whyCutOff(status: StatusReport): string | undefined {
   if (isStray(status) || status.refusal !== undefined) return 'has not reached its cluster'
   if (isAloneDespiteSeeds(status)) return 'reaches none of its seeds'
-  return missingCount(status) >= status.members.alive ? 'does not reach a majority of its members' : undefined
+  // A member that has shut down cleanly has handed over its writes, and accepts no more.
+  const { alive, suspect, dead } = status.members
+  return suspect + dead >= alive ? 'does not reach a majority of its members' : undefined
 }
 
-function isAloneDespiteSeeds(status: StatusReport): boolean {
-  const { members, silentSeeds = [] } = status
-  return members.alive + missingCount(status) === 1 && silentSeeds.length > 0
-}
-
-function missingCount({ members: { suspect, dead, left } }: StatusReport): number {
-  return suspect + dead + left
+function isAloneDespiteSeeds({ members, silentSeeds = [] }: StatusReport): boolean {
+  const { alive, suspect, dead, left } = members
+  return alive + suspect + dead + left === 1 && silentSeeds.length > 0
 }
