@@ -49,7 +49,7 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     text: 'The writes of a forgotten member no longer count, although other members have them.',
     rule: 'departed',
     file: 'src/core/membership/staleness.ts',
-    find: 'sharedVersion >= version || emptyAtMs >= atMs',
+    find: 'sharedVersion >= version || isMadeAfter(joining, at)',
     replace: 'true',
   },
   {

@@ -29,17 +29,23 @@ interface Bound {
   readonly newcomer: { readonly run: OriginId; readonly since: Instant } | undefined
   /** The version of the latest view of this node that the member has shared. */
   sharedVersion: number
-  /** When the member made its latest heartbeat that says `joining`, in Unix ms. It had no writes then. */
-  emptyAtMs: number
+  /** The member's latest heartbeat that says `joining`. It had no writes then. */
+  joining: SeenHeartbeat | undefined
   /** `undefined` while it is a member. */
   departure: Departure | undefined
+}
+
+interface SeenHeartbeat {
+  readonly heartbeat: Heartbeat
+  /** When this node first saw it, in monotonic ms. */
+  readonly seenMs: number
 }
 
 interface Departure {
   /** The version of the first view without the member. */
   readonly version: number
-  /** When `update` first saw that view, in Unix ms. */
-  atMs?: number
+  /** When `update` first saw that view. */
+  at?: Instant
 }
 
 export class Staleness {
@@ -111,9 +117,8 @@ export class Staleness {
       if (member === undefined) continue
       const measuredMs = this.#measuredMs(member, bound, now)
       if (measuredMs < ageOf(bound.since, now)) bound.since = before(now, measuredMs)
-      if (member.heartbeat.joining) bound.emptyAtMs = member.heartbeat.wallMs
-      // A clock that is ahead must not prolong the join.
-      bound.emptyAtMs = Math.min(bound.emptyAtMs, now.wallMs)
+      const { heartbeat } = member
+      if (heartbeat.joining && heartbeat !== bound.joining?.heartbeat) bound.joining = { heartbeat, seenMs: now.monoMs }
       bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
       // A member that has stopped cleanly has handed over what it knew.
       if (member.status !== 'left') holders.push(bound)
@@ -136,7 +141,7 @@ export class Staleness {
       const bound = this.#bounds.get(name)
       const departure = { version: this.#membershipVersion }
       if (bound === undefined)
-        this.#bounds.set(name, { since, newcomer: undefined, sharedVersion: -1, emptyAtMs: NEVER.wallMs, departure })
+        this.#bounds.set(name, { since, newcomer: undefined, sharedVersion: -1, joining: undefined, departure })
       else if (ageOf(since, now) < ageOf(bound.since, now)) bound.since = since
     }
   }
@@ -161,7 +166,7 @@ export class Staleness {
   }
 
   /** The rule `newcomer`. Any other new member may bring writes of any age. */
-  #firstBoundOf({ firstHeartbeat, heartbeat }: Member): Bound {
+  #firstBoundOf({ firstHeartbeat, heartbeat, knownMs }: Member): Bound {
     const wasJoining = firstHeartbeat.joining
     const isFirstRun = parseOrigin(heartbeat.origin)?.run === 1
     // A run that is older than this node's bound may have joined a separate cluster, and written there.
@@ -170,7 +175,7 @@ export class Staleness {
       since: wasJoining ? before(this.#allSince, bornEarlierMs) : NEVER,
       newcomer: isFirstRun ? { run: heartbeat.origin, since: this.#allSince } : undefined,
       sharedVersion: -1,
-      emptyAtMs: wasJoining ? firstHeartbeat.wallMs : NEVER.wallMs,
+      joining: wasJoining ? { heartbeat: firstHeartbeat, seenMs: knownMs } : undefined,
       departure: undefined,
     }
   }
@@ -184,9 +189,9 @@ export class Staleness {
     for (const [name, bound] of this.#bounds) {
       const { departure } = bound
       if (departure === undefined) continue
-      departure.atMs ??= now.wallMs
-      const { version, atMs } = departure
-      if (holders.every(({ sharedVersion, emptyAtMs }) => sharedVersion >= version || emptyAtMs >= atMs))
+      departure.at ??= before(now, 0)
+      const { version, at } = departure
+      if (holders.every(({ sharedVersion, joining }) => sharedVersion >= version || isMadeAfter(joining, at)))
         this.#bounds.delete(name)
       else if (oldest === undefined) oldest = bound
       else if (this.#bounds.size - this.#members.size > DEPARTED_MAX) {
@@ -200,6 +205,11 @@ export class Staleness {
   #ofCurrentRunMs({ heartbeat, ages }: Member, now: Now): number {
     return Math.max(0, ages.lagMs(this.#coverage.versionVector.get(heartbeat.origin), now))
   }
+}
+
+/** A heartbeat can arrive late, and its clock can be ahead, so both its time and its arrival must be later. */
+function isMadeAfter(seen: SeenHeartbeat | undefined, { monoMs, wallMs }: Instant): boolean {
+  return seen !== undefined && seen.heartbeat.wallMs >= wallMs && seen.seenMs > monoMs
 }
 
 function ageOf({ monoMs, wallMs }: Instant, now: Now): number {

@@ -108,6 +108,21 @@ describe('the staleness while the members change', () => {
     expect(a.replica.staleness.toSend(a).map(({ name }) => name)).toEqual(['b', 'c'])
   })
 
+  it.each([
+    { clocks: 'its clock is ahead', aheadMs: 20_000, stepMs: 0 },
+    { clocks: 'the clock of this node steps back', aheadMs: 0, stepMs: -5_000 },
+  ])('counts a forgotten member beside a silent joining one, although $clocks', ({ aheadMs, stepMs }) => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const joiner = ReplicaBench.ready('c', { wallMs: a.wallMs + aheadMs, replica: { hasSeeds: true } })
+    a.receive(joiner, { kind: 'gossip', updates: [] })
+    isolate(b, a)
+    a.advance(1_200)
+    a.command({ kind: 'forget', name: 'b' })
+    a.wallMs += stepMs
+    a.advance(1_200)
+    expect(a.replica.staleness.toSend(a).map(({ name }) => name)).toEqual(['b', 'c'])
+  })
+
   it('is unknown when a forgotten member returns, whose writes may be of any age', () => {
     const [a, , c] = returningNode()
     expect(stalenessOf(a)).toBeLessThan(2_500)
