@@ -1,7 +1,7 @@
 /** Records the state of the sources from which the bundles were made, so that an unchanged clone is not bundled again. */
 
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const STATE_FILE = 'dist/bundled-sources.txt'
@@ -24,7 +24,7 @@ export async function unlessCurrent(root: string, bundle: () => Promise<void>): 
   const sources = stateOf(root, SOURCES)
   const isCurrent = existsSync(file) && readFileSync(file, 'utf8') === sources + stateOf(root, REPLACED_OUTPUT)
   if (isCurrent) return
-  rmSync(file, { force: true })
+  if (existsSync(file)) unlinkSync(file)
   await bundle()
   writeFileSync(file, sources + stateOf(root, REPLACED_OUTPUT))
 }

@@ -1,7 +1,7 @@
 /** Notes the commit of a build, so that `hearsay --version` tells it apart from others. */
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** `root` is the folder of the repository. Unpacked sources have no commit, also within a clone of another project. */
@@ -12,5 +12,5 @@ export function noteCommit(root: string): void {
     ? spawnSync('git', describe, { cwd: root, encoding: 'utf8' })
     : { status: 1, stdout: '' }
   if (status === 0) writeFileSync(file, `${JSON.stringify({ commit: stdout.trim() })}\n`)
-  else rmSync(file, { force: true })
+  else if (existsSync(file)) unlinkSync(file)
 }

@@ -6,7 +6,7 @@
  * whole file as UTF-16. Each bundle for Node.js first checks the version of Node.js (`node-version/`).
  */
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
@@ -229,7 +229,7 @@ function removeOthers(folder: string, output: readonly { readonly fileName: stri
   const kept = new Set(output.map(({ fileName }) => fileName))
   for (const file of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     const path = join(file.parentPath, file.name)
-    if (file.isFile() && !kept.has(relative(folder, path).replaceAll('\\', '/'))) rmSync(path)
+    if (file.isFile() && !kept.has(relative(folder, path).replaceAll('\\', '/'))) unlinkSync(path)
   }
 }
 

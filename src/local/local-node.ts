@@ -5,12 +5,13 @@
  */
 
 import type { ChildProcess } from 'node:child_process'
-import { rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import type { Client } from '../client/client.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { duration } from '../diagnosis/words.ts'
+import { removeFile } from '../platform/busy-files.ts'
 import { afterRealTime } from '../platform/real-timers.ts'
 import { connectToNode } from './cluster-client.ts'
 import type { LaunchSettings, NodeOrder } from './launch-settings.ts'
@@ -224,7 +225,7 @@ export class LocalNode {
   #endPause(run: Run): void {
     run.cancelResume?.()
     if (run.phase !== 'paused') return
-    rmSync(this.#pauseFile, { force: true })
+    removeFile(this.#pauseFile)
     run.phase = 'up'
   }
 

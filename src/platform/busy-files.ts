@@ -4,6 +4,7 @@
  * permission fails only after the last retry. Other systems never retry.
  */
 
+import { unlinkSync } from 'node:fs'
 import type { SystemError } from '../core/ports.ts'
 import { sleep } from './real-timers.ts'
 
@@ -40,4 +41,13 @@ export function retryWhileBusySync<T>(operation: () => T): T {
     }
   }
   return operation()
+}
+
+/** Deletes a file if it exists. On Windows, `rmSync` of Node.js 23.0 to 24.13.0 does nothing if the path is not ASCII. */
+export function removeFile(path: string): void {
+  try {
+    retryWhileBusySync(() => unlinkSync(path))
+  } catch (error) {
+    if ((error as SystemError).code !== 'ENOENT') throw error
+  }
 }

@@ -16,7 +16,7 @@ import {
   RESERVE_NAME,
   type SystemError,
 } from '../core/ports.ts'
-import { retryWhileBusy } from './busy-files.ts'
+import { removeFile, retryWhileBusy } from './busy-files.ts'
 import { FileExaminer } from './file-examiner.ts'
 import { usageOf } from './file-system.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
@@ -78,7 +78,7 @@ async function lockIn(path: string): Promise<() => void> {
     return await lockFolder(path)
   } catch (error) {
     if (!isFull(error as SystemError)) throw error
-    fs.rmSync(join(path, RESERVE_NAME), { force: true })
+    removeFile(join(path, RESERVE_NAME))
     return lockFolder(path)
   }
 }

@@ -3,7 +3,7 @@
  * lease.
  */
 
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
@@ -72,7 +72,7 @@ it('warns that a cron job may run again if its node has stopped during the job',
   ])
   await expect.poll(() => existsSync(file)).toBe(true)
   await node.close()
-  rmSync(file)
+  unlinkSync(file)
   expect((await ended).stderr).toContain('another machine may run job again')
 })
 

@@ -2,7 +2,7 @@
  * `hearsay log` on folders of real nodes: its output, the damage that it finds, and a node that starts after a repair.
  */
 
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { inspectLog } from '../../src/node/log-tools.ts'
@@ -62,7 +62,7 @@ describe('hearsay log inspect', () => {
       if (isThere || bytes === 0 || bytes <= bytesAll / 2) return
       isThere = true
       copyFileSync(backup, join(folder, '00000001.checkpoint'))
-      for (const name of segmentsIn(folder)) rmSync(join(folder, name))
+      for (const name of segmentsIn(folder)) unlinkSync(join(folder, name))
     }
     const { files } = await inspectLog(folder, { onProgress })
     expect(isThere).toBe(true)

@@ -1,6 +1,6 @@
 /** The files with the secrets and the certificate of a node. No change of a file opens a closed node. */
 
-import { renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { renameSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Secret } from '../../src/access/secret.ts'
@@ -70,7 +70,7 @@ describe('the secret file', () => {
     const fixture = new Fixture()
     const secretFile = fixture.write('secret', T)
     const access = await fixture.open({ secretFile })
-    rmSync(secretFile)
+    unlinkSync(secretFile)
     symlinkSync(fixture.write('other', S), secretFile)
     await fixture.change()
     expect(idsOf(access)).toEqual([s])
@@ -96,7 +96,7 @@ describe('the secret file', () => {
     for (const break_ of [
       () => fixture.write('secret', ''),
       () => fixture.write('secret', 'short\nnone'),
-      () => rmSync(secretFile),
+      () => unlinkSync(secretFile),
     ]) {
       break_()
       expect(await fixture.change()).toMatch(/keeps the old one .*secretFile/)

@@ -3,7 +3,16 @@
  * codes.
  */
 
-import fs, { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import fs, {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -61,7 +70,7 @@ describe('the disk of a real folder', () => {
     const folder = newFolder()
     const disk = await openFolder(folder)
     const file = await openFile(disk, 'log', true)
-    rmSync(join(folder, 'log'))
+    unlinkSync(join(folder, 'log'))
     const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 1_100)
     onTestFinished(() => void now.mockRestore())
     await expect(call((done) => file.sync(done))).rejects.toMatchObject({ code: 'ENOENT' })
@@ -77,13 +86,13 @@ describe('the disk of a real folder', () => {
       writeFileSync(join(folder, 'log'), '')
       fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
       const file = await openFile(disk, 'log', false)
-      rmSync(join(folder, 'kept'))
+      unlinkSync(join(folder, 'kept'))
       const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 1_100)
       onTestFinished(() => void now.mockRestore())
       await call((done) => file.sync(done))
       fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
       const again = await openFile(disk, 'log', false)
-      rmSync(join(folder, 'log'))
+      unlinkSync(join(folder, 'log'))
       now.mockReturnValue(performance.now() + 2_200)
       await expect(call((done) => again.sync(done))).rejects.toMatchObject({ code: 'ENOENT' })
       for (const handle of [file, again]) await call((done) => handle.close(done))

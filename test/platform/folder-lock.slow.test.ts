@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events'
-import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, renameSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -154,7 +154,7 @@ describe('folder lock', () => {
   it('refuses also after a cleaner has deleted all files of the lock', async () => {
     const folder = newFolder()
     const opener = await startHolder(folder)
-    for (const name of readdirSync(folder)) rmSync(join(folder, name))
+    for (const name of readdirSync(folder)) unlinkSync(join(folder, name))
     await expect(openFolder(folder)).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
     expect(readdirSync(folder)).toEqual([])
     await opener.kill()

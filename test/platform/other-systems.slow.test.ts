@@ -3,7 +3,7 @@
  * those systems, and there against the real thing.
  */
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect } from 'vitest'
 import { freePorts } from '../../scripts/support/free-ports.ts'
@@ -43,7 +43,7 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
   it('a living holder keeps its folder after a cleaner has deleted the lock', async () => {
     const folder = scratchFolder()
     expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('held')
-    rmSync(join(folder, 'data/LOCK'))
+    unlinkSync(join(folder, 'data/LOCK'))
     expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('ERR_FOLDER_IN_USE')
   })
 
@@ -67,6 +67,18 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
     expect(await Promise.all([backup.ended, exported.ended])).toMatchObject([{ code: 0 }, { code: 0 }])
     expect(readdirSync(folder).toSorted()).toEqual(['all.backup', 'all.jsonl'])
     expect(readFileSync(join(folder, 'all.jsonl'), 'utf8')).toBe('')
+  })
+
+  it('a node of a local cluster resumes in a folder whose name is not ASCII', async () => {
+    const script = `
+      const { startCluster } = await import(${built('library/local.js')})
+      const cluster = await startCluster({ nodes: 1, dir: 'José' })
+      await cluster.pause('n1')
+      await cluster.resume('n1')
+      await cluster.connect('n1').put('k', 1)
+      await cluster.close()
+      console.log('resumed')`
+    expect(await answerOf(startScript(scratchFolder(), script))).toBe('resumed')
   })
 
   it('devices keep their changes apart, whatever their names are', async () => {

@@ -68,7 +68,16 @@ fs.readFileSync = (path, options) => {
   return real.readFileSync(path, options)
 }
 
+// A deleted folder keeps its links.
+fs.fstat = (...args) =>
+  real.fstat(...args.slice(0, -1), (error, stats) => {
+    if (stats?.isDirectory()) stats.nlink ||= typeof stats.nlink === 'bigint' ? 2n : 2
+    args.at(-1)(error, stats)
+  })
+
 if (platform === 'win32') {
+  // Like Node.js 23.0 to 24.13.0.
+  fs.rmSync = (path, options) => (/^[ -~]*$/.test(resolve(path)) ? real.rmSync(path, options) : undefined)
   refuse('fsync', isReadOnly)
   refuse('fdatasync', isReadOnly)
   refuse('rename', (_, to) => isOpen(to))

@@ -4,10 +4,11 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { appendFileSync, closeSync, createReadStream, openSync, rmSync } from 'node:fs'
+import { appendFileSync, closeSync, createReadStream, openSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { invalidArgument } from '../../core/errors.ts'
+import { removeFile } from '../../platform/busy-files.ts'
 import { MODE_PRIVATE } from '../io/atomic-file.ts'
 import { reasonOf } from '../io/system-error.ts'
 
@@ -25,7 +26,7 @@ export class Spool {
     const path = join(tmpdir(), `hearsay-${randomUUID()}`)
     try {
       this.#file ??= openSync(path, 'wx+', MODE_PRIVATE)
-      rmSync(path, { force: true })
+      removeFile(path)
       appendFileSync(this.#file, this.#waiting)
     } catch (error) {
       const why = `cannot keep a copy of the input in ${tmpdir()}: ${reasonOf(error as Error)}; set ${TEMP_VARIABLE} to another folder`
