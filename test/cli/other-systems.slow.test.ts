@@ -62,7 +62,7 @@ describe('elect on Windows', () => {
     return { elect, jobPid }
   }
 
-  itLike('win32')('ends the children of the command when the lease is lost', async () => {
+  itLike('win32', 'noWine')('ends the children of the command when the lease is lost', async () => {
     const { elect, jobPid } = await loseLease(TOOLS)
     expect(elect.stderr.text).not.toContain('taskkill')
     expect(isAlive(jobPid)).toBe(false)
@@ -83,18 +83,21 @@ describe('elect on Windows', () => {
     expect(elect.stdout.text).toBe(`/d /v:off /s /c "${batchCommandLine([join(folder, 'bin/npm.cmd')])} run "a b""\n`)
   })
 
-  itNeeds('windows')('passes arguments through a batch file unchanged, and ends with its exit code', async () => {
-    const { url } = await startVoter()
-    const folder = join(scratchFolder(), 'with space')
-    mkdirSync(join(folder, 'bin'), { recursive: true })
-    writeFileSync(join(folder, 'job.js'), 'console.log(JSON.stringify(process.argv.slice(2))); process.exitCode = 7')
-    writeFileSync(join(folder, 'bin/job.cmd'), `@"${process.execPath}" job.js %*\r\n`)
-    const words = ['plain', 'a b', '', 'a&b|c', '<a>', '^', '!a!', 'C:\\a b\\', 'say "hi" & go', '100%']
-    const elect = startOnWindows(folder, ['elect', 'job', '--url', url, '--', join('bin', 'job'), ...words])
-    const { code } = await elect.ended
-    expect(elect.stdout.text.trim()).toEqual(JSON.stringify(words))
-    expect(code).toBe(7)
-  })
+  itNeeds('windows', 'noWine')(
+    'passes arguments through a batch file unchanged, and ends with its exit code',
+    async () => {
+      const { url } = await startVoter()
+      const folder = join(scratchFolder(), 'with space')
+      mkdirSync(join(folder, 'bin'), { recursive: true })
+      writeFileSync(join(folder, 'job.js'), 'console.log(JSON.stringify(process.argv.slice(2))); process.exitCode = 7')
+      writeFileSync(join(folder, 'bin/job.cmd'), `@"${process.execPath}" job.js %*\r\n`)
+      const words = ['plain', 'a b', '', 'a&b|c', '<a>', '^', '!a!', 'C:\\a b\\', 'say "hi" & go', '100%']
+      const elect = startOnWindows(folder, ['elect', 'job', '--url', url, '--', join('bin', 'job'), ...words])
+      const { code } = await elect.ended
+      expect(elect.stdout.text.trim()).toEqual(JSON.stringify(words))
+      expect(code).toBe(7)
+    },
+  )
 
   it.each([
     ['C:\\tools\\npm.cmd', 'C:\\tools\\npm.cmd'],

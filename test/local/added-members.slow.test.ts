@@ -8,6 +8,7 @@ import { newFolder } from '../platform/folders.ts'
 import { atEnd } from '../support/cleanup.ts'
 import { startClient, startProcesses } from '../support/nodes.ts'
 import { spawnHearsay, urlOf } from '../support/programs.ts'
+import { itNeeds } from '../support/system.ts'
 import { warningsOf } from '../support/warnings.ts'
 
 async function embed(cluster: LocalCluster, name: string, options: object = {}): Promise<HearsayNode<unknown>> {
@@ -78,7 +79,7 @@ it('warns that it cannot compare a member that only dials out', async () => {
   expect(await warningsOf(() => cluster.converged())).toEqual([expect.stringContaining('does not wait for shop')])
 })
 
-it('does not spend the time of converged on a frozen member', async () => {
+itNeeds('signals')('does not spend the time of converged on a frozen member', async () => {
   const cluster = await startProcesses({ nodes: 2 })
   const frozen = spawnHearsay(['serve', '--name', 'frozen', '--listen', '127.0.0.1:0', '--seeds', cluster.urls.join()])
   await startClient(await urlOf(frozen.stdout)).put('joined', true, { ack: 'all' })

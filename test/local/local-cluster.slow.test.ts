@@ -101,17 +101,20 @@ it('gives the reason of a node that cannot start, or that has ended by itself', 
   await expect(cluster.converged()).rejects.toThrow('n2 ended unexpectedly')
 })
 
-it('leaves no process and no folder when its owner is killed, even with a paused node', async () => {
-  const script = `const cluster = await (await import('hearsay/local')).startCluster({ nodes: 2 })
+itNeeds('promptDeletion')(
+  'leaves no process and no folder when its owner is killed, even with a paused node',
+  async () => {
+    const script = `const cluster = await (await import('hearsay/local')).startCluster({ nodes: 2 })
     await cluster.pause('n2')
     console.log(cluster.dir)`
-  const owner = spawnProgram(process.execPath, ['--input-type=module', '-e', script], { cwd: ROOT })
-  const [, dir = ''] = await owner.until(/(.+)\n/)
-  const pids = [pidOf(dir, 'n1'), pidOf(dir, 'n2')]
-  await owner.kill()
-  await eventually(() => !pids.some(isAlive))
-  expect(existsSync(dir)).toBe(false)
-})
+    const owner = spawnProgram(process.execPath, ['--input-type=module', '-e', script], { cwd: ROOT })
+    const [, dir = ''] = await owner.until(/(.+)\n/)
+    const pids = [pidOf(dir, 'n1'), pidOf(dir, 'n2')]
+    await owner.kill()
+    await eventually(() => !pids.some(isAlive))
+    expect(existsSync(dir)).toBe(false)
+  },
+)
 
 itNeeds('shell')('hearsay local runs the script of the guide, and passes on its output and exit code', async () => {
   const [story] = new DocPage('docs/testing.md').blocks('sh')

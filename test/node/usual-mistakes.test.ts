@@ -7,6 +7,7 @@ import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
 import { scratchFolder } from '../support/cleanup.ts'
 import { startNode, startRedisNode } from '../support/nodes.ts'
+import { itNeeds } from '../support/system.ts'
 import { warningsOf } from '../support/warnings.ts'
 import { recordWarnings } from './usual-mistakes-setup.ts'
 
@@ -31,7 +32,7 @@ describe('a data folder', () => {
     expect(await warningsOfStart({ dataDir: join(project(), path) })).not.toContain('is inside')
   })
 
-  it('that is only linked from a build output causes none', async () => {
+  itNeeds('symlinks')('that is only linked from a build output causes none', async () => {
     const output = join(project(), 'dist')
     mkdirSync(output)
     symlinkSync(scratchFolder(), join(output, 'data'), 'junction')

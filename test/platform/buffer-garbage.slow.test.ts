@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it, vi } from 'vitest'
 import { BufferGarbage } from '../../src/platform/buffer-garbage.ts'
+import { itNeeds } from '../support/system.ts'
 
 const MIB = 2 ** 20
 const BUILD = new URL('../../dist/src/', import.meta.url)
@@ -120,7 +121,7 @@ it.runIf(process.platform === 'linux')('chunks that are replaced within one turn
   expect(Number(outputOf(program))).toBeGreaterThan(0)
 })
 
-it('notices new chunks, whether or not the engine counts them as buffers', () => {
+itNeeds('noWine')('notices new chunks, whether or not the engine counts them as buffers', () => {
   const program = `
     import { BufferGarbage } from '${BUILD}platform/buffer-garbage.js'
     const garbage = new BufferGarbage()

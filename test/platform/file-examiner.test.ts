@@ -1,6 +1,6 @@
 /** A real folder reports the loss of a file only with proof, whatever happens to its path. */
 
-import fs, { linkSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import fs, { linkSync, mkdirSync, renameSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { FileState } from '../../src/core/ports.ts'
@@ -39,7 +39,7 @@ describe('a file is not reported as lost', () => {
     expect(await state()).toBe('intact')
     mkdirSync(at('new', 'data'), { recursive: true })
     writeFileSync(at('new', 'data', 'log'), '')
-    rmSync(at('current'))
+    unlinkSync(at('current'))
     symlinkSync('new', at('current'))
     expect(await state()).toBe('unknown')
   })
@@ -53,7 +53,7 @@ describe('a file is not reported as lost', () => {
   it('after it was replaced by a hard link to itself', async () => {
     const { at, path, state } = examined()
     linkSync(path, at('backup'))
-    rmSync(path)
+    unlinkSync(path)
     linkSync(at('backup'), path)
     expect(await state()).toBe('intact')
   })
@@ -74,7 +74,7 @@ describe('a file is not reported as lost', () => {
 })
 
 describe('a file is reported as lost', () => {
-  itNeeds('linux')('after its folder was deleted, even if a new one has the same path', async () => {
+  itNeeds('deletedFolders')('after its folder was deleted, even if a new one has the same path', async () => {
     const { at, state } = examined()
     rmSync(at('old', 'data'), { recursive: true })
     mkdirSync(at('old', 'data'))
@@ -90,7 +90,7 @@ describe('a file is reported as lost', () => {
 
   it('if a folder has replaced it', async () => {
     const { path, state } = examined()
-    rmSync(path)
+    unlinkSync(path)
     mkdirSync(path)
     expect(await state()).toBe('missing')
   })

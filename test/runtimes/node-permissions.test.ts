@@ -4,13 +4,13 @@ import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { spawnProgram } from '../support/programs.ts'
+import { IS_WINDOWS } from '../support/system.ts'
 import { applicationFolder, importOf, ROOT } from './programs.ts'
 
 const known = process.allowedNodeEnvironmentFlags
 
-async function outputWith(dataDir: string | undefined): Promise<string> {
-  const folder = realpathSync(
-    applicationFolder(`
+function outputWith(dataDir: string | undefined): Promise<string> {
+  return outputOf(`
       const { createNode } = ${importOf('hearsay')}
       const { connect } = ${importOf('client')}
       const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error', ...${JSON.stringify({ dataDir })} })
@@ -18,8 +18,11 @@ async function outputWith(dataDir: string | undefined): Promise<string> {
       await kv.put('greeting', 'hello')
       console.log(await node.get('greeting'))
       await kv.close()
-      await node.close()`),
-  )
+      await node.close()`)
+}
+
+async function outputOf(source: string): Promise<string> {
+  const folder = realpathSync(applicationFolder(source))
   const flags = [
     known.has('--permission') ? '--permission' : '--experimental-permission',
     ...(known.has('--allow-net') ? ['--allow-net'] : []),
@@ -38,6 +41,16 @@ it('a node without a data folder serves a client', async () => {
   expect(await outputWith(undefined)).toBe('hello\n')
 })
 
-it('a data folder is refused at the start, because Node.js disables fsync', async () => {
-  expect(await outputWith('data')).toMatch(/The data folder .* cannot be used: fsync API is disabled/)
+/** The permission model does so since the releases of January 2026. */
+async function disablesFsync(): Promise<boolean> {
+  const output = await outputOf(`
+    import { fsyncSync, openSync } from 'node:fs'
+    fsyncSync(openSync('file', 'w'))`)
+  return output.includes('ERR_ACCESS_DENIED')
+}
+
+it('a data folder is refused at the start if Node.js disables fsync, and works otherwise', async () => {
+  // Windows syncs no folders, so there the first sync of a file fails instead.
+  const refusal = IS_WINDOWS ? /ERR_DISK_FAILED/ : /The data folder .* cannot be used: fsync API is disabled/
+  expect(await outputWith('data')).toMatch((await disablesFsync()) ? refusal : /^hello\n$/)
 })

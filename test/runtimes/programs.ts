@@ -25,7 +25,7 @@ export function applicationFolder(source: string): string {
 /** Like `applicationFolder`, for Deno, which looks for the dependencies of hearsay only in the application's project. */
 export function projectFolder(source: string): string {
   const folder = applicationFolder(source)
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { pino: '*', 'prom-client': '*' } }))
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { pino: '*' } }))
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   return folder
 }

@@ -1,7 +1,18 @@
 /** What a test needs from the operating system. A test whose need is not met is skipped, and the report gives the reason. */
 
 import { spawnSync } from 'node:child_process'
-import { closeSync, lstatSync, mkdtempSync, openSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  closeSync,
+  fstatSync,
+  lstatSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, type TestAPI } from 'vitest'
@@ -23,9 +34,12 @@ export type NeedName =
   | 'anyNames'
   | 'movableFolders'
   | 'promptDeletion'
+  | 'deletedFolders'
   | 'symlinks'
   | 'terminal'
   | 'faketime'
+  | 'tar'
+  | 'noWine'
 
 const NEEDS: Readonly<Record<NeedName, Need>> = {
   linux: { reason: 'needs Linux', isMet: () => process.platform === 'linux' },
@@ -37,9 +51,18 @@ const NEEDS: Readonly<Record<NeedName, Need>> = {
   anyNames: { reason: 'Windows allows no control character in a file name', isMet: () => !IS_WINDOWS },
   movableFolders: { reason: 'Windows may refuse to move a folder that is in use', isMet: () => !IS_WINDOWS },
   promptDeletion: { reason: 'this file system postpones the deletion of an open file', isMet: deletesOpenFiles },
+  deletedFolders: {
+    reason: 'needs Linux, which tells a deleted folder from a moved one',
+    isMet: reportsDeletedFolders,
+  },
   symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },
   terminal: { reason: 'needs `script` of util-linux for a pseudo-terminal', isMet: hasLinuxScript },
   faketime: { reason: 'needs the program faketime', isMet: () => spawnSync('faketime').error === undefined },
+  noWine: {
+    reason: 'the taskkill, cmd.exe and memory figures of Wine differ from those of Windows',
+    isMet: () => process.env.TEST_SYSTEM !== 'wine',
+  },
+  tar: { reason: 'needs the program tar', isMet: () => spawnSync('tar', ['--version']).error === undefined },
 }
 
 /** Like `it`, for a test that cannot run on every system. */
@@ -57,8 +80,8 @@ export function flagsLike(platform: 'win32' | 'darwin'): readonly string[] {
 }
 
 /** Like `it`, for a test that runs on the given system, or on Linux with `flagsLike`. */
-export function itLike(platform: 'win32' | 'darwin'): TestAPI {
-  return platform === process.platform ? it : itNeeds('linux')
+export function itLike(platform: 'win32' | 'darwin', ...names: readonly NeedName[]): TestAPI {
+  return platform === process.platform ? itNeeds(...names) : itNeeds('linux', ...names)
 }
 
 /** On Windows, this requires administrator rights or developer mode. */
@@ -79,12 +102,24 @@ function deletesOpenFiles(): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
   const fd = openSync(join(folder, 'open'), 'w')
   try {
-    rmSync(join(folder, 'open'))
+    unlinkSync(join(folder, 'open'))
     return readdirSync(folder).length === 0
   } finally {
     closeSync(fd)
     rmSync(folder, { recursive: true })
   }
+}
+
+/** Some file systems of Linux, such as those of containers and of WSL, do not count the links of a folder either. */
+function reportsDeletedFolders(): boolean {
+  if (process.platform !== 'linux') return false
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+  const fd = openSync(folder, 'r')
+  const linksBefore = fstatSync(fd).nlink
+  rmdirSync(folder)
+  const linksAfter = fstatSync(fd).nlink
+  closeSync(fd)
+  return linksBefore > 0 && linksAfter === 0
 }
 
 /** The `script` of macOS has other flags, and refuses the socket that Node.js gives a child as its input. */
