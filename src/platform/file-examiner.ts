@@ -5,7 +5,7 @@
  */
 
 import * as fs from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { ExpectedFile, FileState, SystemError } from '../core/ports.ts'
 import { nextTick } from './real-timers.ts'
 
@@ -45,7 +45,7 @@ export class FileExaminer {
 
   #isFolderInPlace(): Promise<boolean> {
     return fs.promises.stat(this.#folder, { bigint: true }).then(
-      ({ dev, ino }) => dev === this.#opened.dev && ino === this.#opened.ino,
+      (stats) => isSameFolder(stats, this.#opened),
       () => false,
     )
   }
@@ -56,6 +56,24 @@ export class FileExaminer {
     if (fd === undefined || this.#opened.nlink === 0n) return Promise.resolve(false)
     return new Promise((resolve) => fs.fstat(fd, (error, stats) => resolve(error === null && stats.nlink === 0)))
   }
+}
+
+/** Returns a function that tells whether the path now leads nowhere, or to another folder than it does at this call. */
+export function followFolder(folder: string): () => boolean {
+  // The program may change its working directory.
+  const path = resolve(folder)
+  const opened = fs.statSync(path, { bigint: true })
+  return () => {
+    try {
+      return !isSameFolder(fs.statSync(path, { bigint: true }), opened)
+    } catch (error) {
+      return ['ENOENT', 'ENOTDIR'].includes((error as SystemError).code ?? '')
+    }
+  }
+}
+
+function isSameFolder(one: fs.BigIntStats, other: fs.BigIntStats): boolean {
+  return one.dev === other.dev && one.ino === other.ino
 }
 
 function openIfPossible(folder: string): number | undefined {
