@@ -23,8 +23,21 @@ export function urlFlag(url: string): string {
   return `--url ${quoteWord(withoutPasswords(url))}`
 }
 
+/** A flag with its value. After a space, a value that begins with a dash would be read as another flag. */
+export function flagWith(flag: string, value: string): string {
+  return `${flag}${value.startsWith('-') ? '=' : ' '}${quoteWord(value)}`
+}
+
+/** A path as an operand, which must not look like a flag. */
+export function quotePath(path: string): string {
+  return quoteWord(path.startsWith('-') ? `./${path}` : path)
+}
+
 /** Quotes a word so that it is safe both at the prompt and in a shell, which has more special characters. */
 export function quoteWord(word: string): string {
-  if (word !== '' && !/[\s"'\\$`!&|;<>()*?[\]{}~#^]/.test(word)) return word
+  if (word !== '' && !/^=|[\s"'\\$`!&|;<>()*?[\]{}~#^]/.test(word)) return word
+  // cmd.exe knows only double quotes.
+  const isWindows = globalThis.process?.platform === 'win32'
+  if (isWindows && !/["$`!%]|\\$/.test(word)) return `"${word}"`
   return `'${word.replaceAll("'", "'\\''")}'`
 }

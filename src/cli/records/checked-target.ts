@@ -9,7 +9,7 @@ import { mergedTypeAt } from '../../client/merged-type.ts'
 import type { Operation } from '../../client/store/batch-operations.ts'
 import { readElements } from '../../client/store/elements.ts'
 import { HearsayError } from '../../core/errors.ts'
-import { quoteWord } from '../../diagnosis/advised-commands.ts'
+import { flagWith } from '../../diagnosis/advised-commands.ts'
 import type { BatchTarget } from './batch-writer.ts'
 
 export type RecordAction = 'create' | 'replace' | 'skip' | 'complete'
@@ -124,7 +124,7 @@ export class CheckedTarget implements BatchTarget {
 }
 
 export function completeFlag(key: string): string {
-  return `--complete${key.startsWith('-') ? '=' : ' '}${quoteWord(key)}`
+  return flagWith('--complete', key)
 }
 
 /** A record begins with the put of a plain value or counter, or with a delete that elements follow. */

@@ -5,6 +5,7 @@
  */
 
 import { parseJson } from '../../core/model/json-text.ts'
+import { flagWith } from '../../diagnosis/advised-commands.ts'
 import { fitText } from '../terminal/style.ts'
 import { untypedJson } from '../terminal/value-form.ts'
 import { BooleanCells, type Spelling } from './boolean-cells.ts'
@@ -119,7 +120,7 @@ export class TableColumn {
     const [type, examples] = [this.#type, this.#examples]
     const padded = examples.get('padded')
     const ambiguous = examples.get('ambiguous')
-    const asText = `--text ${this.name} keeps its cells as text`
+    const asText = `${flagWith('--text', this.name)} keeps its cells as text`
     if (type === 'mixed') {
       const doubtful = ambiguous ?? padded
       const except = doubtful === undefined ? '' : `, but ${doubtful} is stored as text; write numbers as 1234.5`

@@ -12,14 +12,14 @@ import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import { invalidArgument } from '../../core/errors.ts'
 import { untypedJson } from '../terminal/value-form.ts'
-import { matchName } from './field-name.ts'
+import { matchListed, matchName } from './field-name.ts'
 import type { RecordForm } from './import-record.ts'
 import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
 import { toMergedType } from './merged-record.ts'
 import { Spool } from './spool.ts'
 import { type ColumnRole, quotingOf, SHORTENED, TableColumn } from './table-column.ts'
 
-const SEPARATORS = [',', ';', '\t', '|']
+export const SEPARATORS: readonly string[] = [',', ';', '\t', '|']
 /** The fields of a record by their lower-case names, since a header may use any case. */
 const FIELDS = new Map(['key', 'value', 'base64', 'ttl', 'expiresAt'].map((name) => [name.toLowerCase(), name]))
 const OBJECT_NOTE = 'the table has no column "value": each value is an object of the other columns'
@@ -68,12 +68,13 @@ function fieldOf(name: string, keyField: string | undefined): string {
   return keyField === undefined ? (FIELDS.get(name.toLowerCase()) ?? name) : name
 }
 
-/** `header` is the first of `lines` that is not blank. */
+/** `header` is the first of `lines` that is not blank. `earlierNotes` are passed on with those about the table. */
 export async function* readTable(
   lines: AsyncIterable<Line>,
   header: string,
   separator: string,
   typedForm: RecordForm,
+  earlierNotes: readonly string[],
 ): AsyncGenerator<RecordLine> {
   checkOneLine(header)
   const keyField = typedForm.keyField && matchName(typedForm.keyField, namesIn(header, separator))
@@ -104,6 +105,7 @@ export async function* readTable(
     for (const column of columns) column.conclude(quoting)
     const isObject = form.keyField === undefined && !columns.some(({ name }) => name === 'value' || name === 'base64')
     const remarks = [
+      ...earlierNotes,
       isObject ? OBJECT_NOTE : undefined,
       keyNote,
       shortRowNote,
@@ -193,7 +195,7 @@ function columnsOf(header: readonly string[], separator: string, form: RecordFor
   const names = header.map((name) => fieldOf(name.trim(), keyField))
   const twice = names.find((name, at) => name !== '' && names.indexOf(name) !== at)
   if (twice !== undefined) throw invalidArgument(`two columns have the name ${JSON.stringify(twice)}; rename one`)
-  const texts = textColumns.map((name) => matchName(name, names))
+  const texts = matchListed(textColumns, names)
   const unknown = texts.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw invalidArgument(`--text ${unknown} names no column; the table has ${names.join(', ')}`)

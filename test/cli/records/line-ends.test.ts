@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { readRecords } from '../../../src/cli/records/import-lines.ts'
+import { readRecords } from '../../../src/cli/records/input-format.ts'
 import { textOfLine } from '../../../src/cli/records/line-reader.ts'
 
 async function* inChunks(text: string, chunkBytes: number): AsyncIterableIterator<Uint8Array> {

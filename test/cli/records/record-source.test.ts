@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { readRecords } from '../../../src/cli/records/import-lines.ts'
+import { readRecords } from '../../../src/cli/records/input-format.ts'
 import { type RecordLine, textOfLine } from '../../../src/cli/records/line-reader.ts'
 import type { CodecName } from '../../../src/cli/terminal/value-form.ts'
 import { depth } from '../../support/depth.ts'
