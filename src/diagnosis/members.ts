@@ -20,6 +20,8 @@ const PAST_RUNS_MEMORY_SHARE = 0.1
 const NEW_CLUSTER =
   'move the data to a new cluster with `hearsay export` and `hearsay import`, and let short-lived pods be clients'
 
+const EXAMINE = 'add its address to --url, or run `hearsay doctor --url 127.0.0.1:PORT` on its machine'
+
 /** A member that stopped less than this long ago may just be restarting. */
 const RESTART_MS = 10_000
 
@@ -142,8 +144,25 @@ export function checkDisks(inspections: readonly NodeInspection[]): readonly Fin
   const findings = inspections.flatMap(({ status }) =>
     [lostFileFinding(status) ?? [], diskFinding(status) ?? []].flat(),
   )
-  if (findings.length > 0 || inspections.length === 0) return findings
-  return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`)]
+  const ofOthers = checkUnexamined(inspections)
+  if (findings.length > 0 || inspections.length === 0) return [...findings, ...ofOthers]
+  return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`), ...ofOthers]
+}
+
+/** The running members that were not inspected, such as the shops of a hub. They seem alive whatever their disks do. */
+function checkUnexamined(inspections: readonly NodeInspection[]): readonly Finding[] {
+  const found = findingsOf('disk')
+  const examined = new Set(inspections.map(({ status }) => status.name))
+  const alive = inspections.flatMap(({ members }) => members.filter(({ status }) => status === 'alive'))
+  const others = [...new Set(alive.map(({ name }) => name))].filter((name) => !examined.has(name)).sort()
+  const failed = others.filter((name) => inspections.some(({ status }) => status.failedDisks?.includes(name)))
+  const unknown = others.filter((name) => !failed.includes(name))
+  const findings = failed.map((name) =>
+    found('fail', `${name} refuses writes because its disk has failed or is full`, `to find out which, ${EXAMINE}`),
+  )
+  if (unknown.length === 0) return findings
+  const what = `${namesOrCount(unknown)} ${byNumber(unknown, 'was', 'were')} not examined`
+  return [...findings, found('ok', what, `to check the disk and memory of a member, ${EXAMINE}`)]
 }
 
 function lostFileFinding({ name, lostFile }: StatusReport): Finding | undefined {

@@ -307,6 +307,12 @@ export class Election {
     return this.#standings.of(name, now).vote !== 'failed'
   }
 
+  /** For the status: the linked members that cannot store writes. */
+  failedDisks(now: Now): readonly string[] | undefined {
+    const failed = [...this.#ports.node.linked].filter((name) => !this.canStoreWrites(name, now))
+    return failed.length === 0 ? undefined : failed.sort()
+  }
+
   /** Applies a log record. Called before `start`. */
   replay(change: ElectionChange): void {
     this.#voters.replay(change)
