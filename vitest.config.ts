@@ -18,6 +18,7 @@ import { QuietReporter } from './test/support/quiet-reporter.ts'
 const ALL = 'test/**/*.test.ts'
 const SLOW = 'test/**/*.slow.test.ts'
 const REPLACING_MODULES = 'test/platform/full-folder.slow.test.ts'
+const LIKE_MACOS = new URL('test/support/other-system.js?darwin', import.meta.url)
 /** These files take longest, in the order in which they begin: those that wait beside those that compute. */
 const LONG = [
   'deploy/deploy',
@@ -86,6 +87,8 @@ export default defineConfig({
       '--max-inlined-bytecode-size=60',
       '--min-semi-space-size=16',
     ],
+    // Only the tests and their child processes get the imitation, because vite needs the native code for this machine.
+    env: process.env.TEST_SYSTEM === 'macos' ? { NODE_OPTIONS: `--import=${LIKE_MACOS}` } : {},
     server: { deps: { external: [/\/dist\/(src|sim|scripts)\//] } },
     sequence: { sequencer: LongFilesFirst },
     projects: [
