@@ -144,25 +144,28 @@ export function checkDisks(inspections: readonly NodeInspection[]): readonly Fin
   const findings = inspections.flatMap(({ status }) =>
     [lostFileFinding(status) ?? [], diskFinding(status) ?? []].flat(),
   )
-  const ofOthers = checkUnexamined(inspections)
-  if (findings.length > 0 || inspections.length === 0) return [...findings, ...ofOthers]
-  return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`), ...ofOthers]
+  for (const name of unexaminedIn(inspections)) {
+    if (!inspections.some(({ status }) => status.failedDisks?.includes(name))) continue
+    const what = `${name} refuses writes because its disk has failed or is full`
+    findings.push(findingsOf('disk')('fail', what, `to find out which, ${EXAMINE}`))
+  }
+  if (findings.length > 0 || inspections.length === 0) return findings
+  return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`)]
+}
+
+/** Information on the limits of a diagnosis, which changes no verdict. */
+export function listUnexamined(inspections: readonly NodeInspection[]): readonly Finding[] {
+  const names = unexaminedIn(inspections)
+  if (names.length === 0) return []
+  const what = `${namesOrCount(names)} ${byNumber(names, 'was', 'were')} not examined`
+  return [findingsOf('reach')('ok', what, `to check the disk and memory of a member, ${EXAMINE}`)]
 }
 
 /** The running members that were not inspected, such as the shops of a hub. They seem alive whatever their disks do. */
-function checkUnexamined(inspections: readonly NodeInspection[]): readonly Finding[] {
-  const found = findingsOf('disk')
+function unexaminedIn(inspections: readonly NodeInspection[]): readonly string[] {
   const examined = new Set(inspections.map(({ status }) => status.name))
   const alive = inspections.flatMap(({ members }) => members.filter(({ status }) => status === 'alive'))
-  const others = [...new Set(alive.map(({ name }) => name))].filter((name) => !examined.has(name)).sort()
-  const failed = others.filter((name) => inspections.some(({ status }) => status.failedDisks?.includes(name)))
-  const unknown = others.filter((name) => !failed.includes(name))
-  const findings = failed.map((name) =>
-    found('fail', `${name} refuses writes because its disk has failed or is full`, `to find out which, ${EXAMINE}`),
-  )
-  if (unknown.length === 0) return findings
-  const what = `${namesOrCount(unknown)} ${byNumber(unknown, 'was', 'were')} not examined`
-  return [...findings, found('ok', what, `to check the disk and memory of a member, ${EXAMINE}`)]
+  return [...new Set(alive.map(({ name }) => name))].filter((name) => !examined.has(name)).sort()
 }
 
 function lostFileFinding({ name, lostFile }: StatusReport): Finding | undefined {

@@ -19,7 +19,7 @@ async function hubAndShop() {
 
 it('names the members that it has not examined, and still finds no problem', async () => {
   const { hub, shop, doctor } = await hubAndShop()
-  await expect.poll(() => doctor(hub.url)).toMatch(/ok +disk +shop was not examined\n.*no problems found\n$/s)
+  await expect.poll(() => doctor(hub.url)).toMatch(/ok +reach +shop was not examined\n.*no problems found\n$/s)
   expect(await doctor(hub.url, shop.url)).not.toContain('not examined')
 })
 

@@ -11,7 +11,7 @@ import { run, start, startNode } from './command.ts'
 
 const wordsIn = (text: string, advice: RegExp) => splitLine(advice.exec(text)?.[0] ?? '').words
 
-it.each(['Global Code', "Owner's id", '-id', 'Net, in $ (id', 'zip,code'.repeat(2)])(
+it.each(['Global Code', "Owner's id", '-id', 'Net, in $ (id', 'key, id'])(
   'the advised --text keeps the column %j as text',
   async (column) => {
     const node = await startNode()

@@ -11,13 +11,14 @@ export function matchName(wanted: string, names: readonly string[]): string {
 
 /** Like `matchName`, for the items of a list. A name with commas has been split into several items, and is joined again. */
 export function matchListed(items: readonly string[], names: readonly string[]): readonly string[] {
+  const separate = items.map((item) => matchName(item, names))
+  if (separate.every((name) => names.includes(name))) return separate
   const matches: string[] = []
   for (let at = 0; at < items.length; ) {
-    const match = matchName(items[at] ?? '', names)
     const isListedHere = (name: string): boolean =>
       name.includes(',') && itemsOf(name).every((item, n) => item === items[at + n]?.toLowerCase())
-    const joined = names.includes(match) ? undefined : names.find(isListedHere)
-    matches.push(joined ?? match)
+    const joined = names.find(isListedHere)
+    matches.push(joined ?? separate[at] ?? '')
     at += joined === undefined ? 1 : itemsOf(joined).length
   }
   return matches

@@ -11,12 +11,14 @@ import { likelyColumns, readTable, separatorOf } from './table-rows.ts'
 import { isTitleOf } from './table-title.ts'
 
 const TITLE_LINES_MAX = 100
+/** How many lines below a header are searched for another one. */
+const RIVAL_LINES = 10
 /** The search for a header ends at a longer line. */
 const TITLE_CHARS_MAX = 20_000
 /** Excel declares the separator of a table in a line before the header. */
 const SEPARATOR_LINE = /^"?sep=([^"\r])"?\s*$/i
 /** Such as `[Draft]` at the beginning of a title. */
-const BRACKETED_WORDS = /^\s*\[[^[\]{"]+\]/
+const BRACKETED_WORDS = /^\s*\[[^[\]{"',]+\]/
 
 /**
  * Yields each record of the input as one line of JSON. Unrecognized lines are skipped if they come before `fromLine`, or
@@ -47,9 +49,13 @@ export async function* readRecords(
   const kind = kindOf(first, second)
   const separator = kind === undefined ? separatorOf(first.text, form, named) : undefined
   const [titleStart] = title
-  if (titleStart !== undefined && (separator === undefined || !isTitleOf(title, first.text))) {
-    yield unrecognized(titleStart, form, separator === undefined ? undefined : first.number)
-    return
+  if (titleStart !== undefined) {
+    const isClear =
+      separator !== undefined && isTitleOf(title, first.text, separator) && !(await hasRival(first, lines, head, form))
+    if (!isClear) {
+      yield unrecognized(titleStart, form, separator === undefined ? undefined : first.number)
+      return
+    }
   }
   if (kind !== undefined && first.fault === undefined && form.textColumns?.length)
     throw invalidArgument('--text names columns of a table, but the input is JSON; omit it')
@@ -65,6 +71,16 @@ export async function* readRecords(
   }
 }
 
+/** Whether one of the next lines could be the header too, as when the title mentions the key column. Adds them to `head`. */
+async function hasRival(header: Line, lines: AsyncIterator<Line>, head: Line[], form: RecordForm): Promise<boolean> {
+  while (head.length < header.number + RIVAL_LINES && head.at(-1)?.fault === undefined) {
+    const next = await lines.next()
+    if (next.done === true) break
+    head.push(next.value)
+  }
+  return head.slice(header.number).some(({ text }) => separatorOf(text, form) !== undefined)
+}
+
 function titleNote(firstLine: number, headerLine: number): string {
   const skipped = firstLine === headerLine - 1 ? `line ${firstLine}` : `lines ${firstLine} to ${headerLine - 1}`
   return `skipped ${skipped} as a title: the header of the table is in line ${headerLine}`
@@ -78,7 +94,10 @@ function unrecognized(line: Line, { keyField = 'key' }: RecordForm, headerLine?:
     'a table begins with its header, --from-line skips a title, and --key COLUMN names another column',
   ]
   if (columns.length > 1) parts.push(`this line has the columns ${listNames(columns)}`)
-  if (headerLine !== undefined) parts.push(`if line ${headerLine} is the header, pass --from-line ${headerLine}`)
+  if (headerLine !== undefined)
+    parts.push(
+      `if line ${headerLine} is the header, pass --from-line ${headerLine}; otherwise remove the lines above the header`,
+    )
   return { ...line, text: '', fault: parts.join('; ') }
 }
 

@@ -8,24 +8,24 @@ import type { Line } from './line-reader.ts'
 import { SEPARATORS } from './table-rows.ts'
 
 const COMMENT = /^\s*"?(?:#+|\/\/|--)(?:\s|$)/
-const NUMBER_FIRST = /^\s*"?-?\d+"?\s*[,;\t|]/
+/** Years are common as names of columns. */
+const NUMBER = /^[\s"]*(?!(?:19|20)\d\d[\s"]*$)-?\d+(?:\.\d+)?[\s"]*$/
 
-/** Each line must be a comment, or have fewer cells than the header. A numbered row is no header. */
-export function isTitleOf(lines: readonly Line[], header: string): boolean {
-  if (NUMBER_FIRST.test(header)) return false
-  const separators = SEPARATORS.filter((separator) => cellCount(header, separator) > 1)
-  const isNarrower = (text: string, separator: string): boolean => {
-    // A comma before a space is punctuation, unless the header is typed in that way too.
-    const bare = header.includes(`${separator} `) ? text : text.replaceAll(`${separator} `, ' ')
-    return cellCount(bare, separator) < cellCount(header, separator)
+/** Each line must be a comment, or have fewer cells than the header. A line with numbers is a row, and no header. */
+export function isTitleOf(lines: readonly Line[], header: string, separator: string): boolean {
+  if (cellsOf(header, separator).some((cell) => NUMBER.test(cell))) return false
+  const isNarrower = (text: string, possible: string): boolean => {
+    // A comma before a space is punctuation, unless the table is typed in that way.
+    const isSpaced = possible === separator && header.includes(`${separator} `)
+    const widthOf = (line: string): number =>
+      cellsOf(isSpaced ? line : line.replaceAll(`${possible} `, ' '), possible).length
+    return widthOf(text) < widthOf(header) || (possible !== separator && widthOf(header) < 2)
   }
-  const isTitle = ({ text }: Line): boolean =>
-    COMMENT.test(text) || separators.every((separator) => isNarrower(text, separator))
-  return separators.length > 0 && lines.every(isTitle)
+  return lines.every(({ text }) => COMMENT.test(text) || SEPARATORS.every((possible) => isNarrower(text, possible)))
 }
 
 /** Spreadsheets fill up a title with empty cells, which do not count. */
-function cellCount(line: string, separator: string): number {
+function cellsOf(line: string, separator: string): readonly string[] {
   const cells = line.replace(/"[^"]*"/g, (quoted) => quoted.replaceAll(separator, '-')).split(separator)
-  return cells.filter((cell) => !/^[\s"]*$/.test(cell)).length
+  return cells.filter((cell) => !/^[\s"]*$/.test(cell))
 }

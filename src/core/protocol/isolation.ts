@@ -15,7 +15,7 @@ export function isStray(status: StatusReport): boolean {
 export function whyCutOff(status: StatusReport): string | undefined {
   if (isStray(status) || status.refusal !== undefined) return 'has not reached its cluster'
   if (isAloneDespiteSeeds(status)) return 'reaches none of its seeds'
-  // A member that has shut down cleanly has handed over its writes, and accepts no more.
+  // A member that has shut down cleanly has handed over its writes. If it has since restarted out of reach, this node cannot know.
   const { alive, suspect, dead } = status.members
   return suspect + dead >= alive ? 'does not reach a majority of its members' : undefined
 }

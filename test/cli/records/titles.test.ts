@@ -44,6 +44,10 @@ it.each([
   expect(await read(text)).toEqual({ records: [{ key: 'a', value: 1 }], notes: [note] })
 })
 
+it.each(['key;Price (EUR, net)\na;1\n', 'key,2026,2027\na,1,2\n'])('finds the header of %j', async (table) => {
+  expect((await read(`Price list, May\n${table}`)).records).toEqual((await read(table)).records)
+})
+
 it('finds the same header when an import continues', async () => {
   expect(await read('[Draft]\nkey,value\na,1\nb,2\n', undefined, 4)).toEqual({
     records: [{ key: 'b', value: 2 }],
@@ -55,9 +59,12 @@ it.each([
   ['a table without a key column', 'name,kind\nfront,lock\nspare,key\nback,door\n', 3],
   ['a table without a header', 'a,1\nkey,value\nb,2\n', 2],
   ['an unnamed column of numbers', ',kind\n0,key\n1,lock\n', 2],
+  ['a row with numbers', 'name,,\nfoo,1,\nkey,2,door\nb,3,d\n', 3],
+  ['a title with a cell for the key', 'Stock,,\nSorted by:,key,\n,,\nkey,name,size\na,x,1\n', 2],
+  ['a comment that lists the columns', '# Export\n# columns: id, key, value\nid,key,value\n1,a,b\n', 2],
   ['a cell with a list of words', 'name;tags\nfront;lock,key,door\nback;a,b,c\n', 2],
-])('refuses %s, in which a row resembles a header', async (_, text, line) => {
-  await expect(read(text)).rejects.toThrow(new RegExp(`^line 1: not JSON.*pass --from-line ${line}$`))
+])('refuses %s, where a line only resembles the header', async (_, text, line) => {
+  await expect(read(text)).rejects.toThrow(new RegExp(`^line 1: not JSON.*pass --from-line ${line};`))
 })
 
 it.each(['Notes\nnothing else\n', `${'text\n'.repeat(200)}key,value\na,1\n`, 'Title\nmore\n{"key":"a","value":1}\n'])(
