@@ -29,6 +29,7 @@ export type { CallOptions } from './calls/call-options.ts'
 export type { TracedCall } from './calls/call-tracing.ts'
 export type { RangeOptions } from './calls/range-options.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'
+export { type StandardSchema, withSchema } from './codecs/schema-codec.ts'
 export type { DecodeOptions } from './codecs/value-decoder.ts'
 export type { Elections, Lease, LeaseHolder, LeaseOptions } from './leases/lease.ts'
 export type {
@@ -63,6 +64,7 @@ export type {
   SnapshotMirror,
   Store,
   StoreEntry,
+  StoreMirror,
   SubscribeOptions,
   Subscription,
   TokenOptions,

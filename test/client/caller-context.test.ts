@@ -118,6 +118,14 @@ describe('the async context', () => {
     await expectOnlyAdaIn('token', 'onStatus')
   })
 
+  it('of a call of onStatus is kept for its listener', async () => {
+    const { url } = await startNode()
+    const kv = asBob(() => startClient(url))
+    asAda(() => kv.onStatus(spy('listener')))
+    await asBob(() => kv.has('a').finally(() => kv.close()))
+    await expectOnlyAdaIn('listener')
+  })
+
   it('is kept in an edge runtime, where the functions of process throw', () => {
     vi.stubGlobal('AsyncLocalStorage', AsyncLocalStorage)
     const builtin = vi.spyOn(process, 'getBuiltinModule').mockImplementation(() => expect.unreachable())

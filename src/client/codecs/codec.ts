@@ -130,8 +130,9 @@ export function builtInCodec<V>(codec: Codec<V>): Codec<V> {
 /** Wraps `codec` so that each error it throws becomes `ERR_INVALID_VALUE`. */
 export function strictCodec<V>(codec: Codec<V>, explain: typeof withReason = withReason): Codec<V> {
   if (strictCodecs.has(codec)) return codec
-  if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {
-    throw new HearsayError('ERR_INVALID_ARGUMENT', 'a codec has the functions encode and decode')
+  const advice = schemaAdvice(codec)
+  if (!isCodec(codec)) {
+    throw new HearsayError('ERR_INVALID_ARGUMENT', `a codec has the functions encode and decode${advice}`)
   }
   const strict: Codec<V> = {
     name: codec.name,
@@ -140,20 +141,34 @@ export function strictCodec<V>(codec: Codec<V>, explain: typeof withReason = wit
         const encoded: unknown = codec.encode(value)
         if (isBytes(encoded)) return encoded
       } catch (error) {
-        throw invalidValue(explain(`the codec ${codec.name} cannot encode the value`, error), error)
+        throw invalidValue(explain(`the codec ${codec.name} cannot encode the value`, error) + advice, error)
       }
-      throw invalidValue(`the codec ${codec.name} did not encode to a Uint8Array`)
+      throw invalidValue(`the codec ${codec.name} did not encode to a Uint8Array${advice}`)
     },
     decode(stored) {
       try {
         return codec.decode(stored)
       } catch (error) {
-        throw invalidValue(explain(`the codec ${codec.name} cannot decode the value`, error), error)
+        throw invalidValue(explain(`the codec ${codec.name} cannot decode the value`, error) + advice, error)
       }
     },
   }
   strictCodecs.add(strict)
   return strict
+}
+
+export function isCodec(codec: Codec<unknown>): boolean {
+  try {
+    return typeof codec?.encode === 'function' && typeof codec.decode === 'function'
+  } catch {
+    // A schema of ArkType throws when its `encode` is read.
+    return false
+  }
+}
+
+/** The end of a message about a failed codec. It is only advice, because a codec made with Zod is a schema too. */
+export function schemaAdvice(codec: unknown): string {
+  return '~standard' in Object(codec) ? '; to check values with a schema, pass withSchema(schema) as the codec' : ''
 }
 
 /** Appends what a codec has thrown, on one line. */

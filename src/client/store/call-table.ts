@@ -163,6 +163,14 @@ const ADD = {
 const ELEMENT_DELETE = { ...WRITE, ...UNBOUNDED, ...uses('ifVersion') }
 const ELEMENT_SET = { ...ELEMENT_DELETE, ttl: warns('only the whole value can expire, so touch its key', isOff) }
 
+/** These options stand where a member could, so a record must not pass for them, not even `{ key }` or `{ from }`. */
+const NO_MEMBER = refuses('a member is a string, and the options are { signal, timeout, ack }')
+const MEMBERS_WRITE = {
+  ...ELEMENT_SET,
+  ...ruleFor([...RANGE, 'from', 'limit', 'ifVersion'], NO_MEMBER),
+  otherName: NO_MEMBER,
+}
+
 const WHOLE_VALUE = warns('it covers all elements, so filter the result')
 const NO_RANGE = ruleFor(RANGE, WHOLE_VALUE)
 const ALL_ELEMENTS = { ...NO_RANGE, limit: WHOLE_VALUE, from: WHOLE_VALUE }
@@ -199,9 +207,8 @@ export const MAP_CALLS: CallTable<EmbeddedMap> = callTable<EmbeddedMap>('map.', 
 export const SET_CALLS: CallTable<EmbeddedSet> = callTable<EmbeddedSet>('set.', {
   ...COLLECTION,
   has: READ,
-  // These two refuse every argument that is not a member.
-  add: { ...STRICT },
-  delete: { ...STRICT },
+  add: MEMBERS_WRITE,
+  delete: MEMBERS_WRITE,
   values: { ...READ, ...LISTING },
   valuesSync: { ...SYNC_READ, ...LISTING },
 })

@@ -55,6 +55,7 @@ const ALL: PartsQuery = { limit: Number.POSITIVE_INFINITY }
 
 const text = new TextEncoder()
 const NO_BYTES = new Uint8Array(0)
+const MSGPACK_FLOAT_64 = 0xcb
 
 export abstract class MergedValue {
   protected readonly port: ValuesPort
@@ -292,11 +293,11 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
     return all
   }
 
-  /** An incremented field arrives as a number. All codecs except `msgpack` decode it from its decimal text. */
+  /** An incremented field arrives as a number. */
   protected decode(name: string, content: Content): V {
     if (typeof content === 'number' && this.#codec.name === 'msgpack') return content as V
     try {
-      return this.#codec.decode(typeof content === 'number' ? text.encode(String(content)) : content)
+      return this.#codec.decode(typeof content === 'number' ? encodeSum(content, this.#codec) : content)
     } catch (error) {
       throw undecodable(error as HearsayError, this.key, name)
     }
@@ -311,12 +312,21 @@ export class SetValue extends Collection<true> implements EmbeddedSet {
     MergedValue.trace(SetValue.prototype, 'set', ['add', 'delete', 'has', 'values', 'size'])
   }
 
-  async add(...members: readonly string[]): Promise<void> {
-    await this.write(SET_CALLS.add, members, NO_BYTES)
+  async add(...given: readonly unknown[]): Promise<void> {
+    await this.writeMembers(SET_CALLS.add, given, NO_BYTES)
   }
 
-  async delete(...members: readonly string[]): Promise<boolean> {
-    return this.write(SET_CALLS.delete, members)
+  async delete(...given: readonly unknown[]): Promise<boolean> {
+    return this.writeMembers(SET_CALLS.delete, given, undefined)
+  }
+
+  /** Only a plain object can be the options. Anything else, even `undefined`, is a member, and must be a string. */
+  protected writeMembers(rules: CallRules, given: readonly unknown[], value: Uint8Array | undefined): Promise<boolean> {
+    const last = given.at(-1)
+    if (!isPlainObject(last)) return this.write(rules, given as readonly string[], value)
+    // A record may be the only argument, and `write` checks nothing without members.
+    checkOptions(rules, last)
+    return this.write(rules, given.slice(0, -1) as readonly string[], value, last)
   }
 
   async has(member: string, options?: ReadOptions): Promise<boolean> {
@@ -374,6 +384,22 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
   protected decode(_: string, content: Content): number {
     return numberOf(content)
   }
+}
+
+/** Codecs decode a sum from its decimal text. A schema over `msgpack` must check it too, and gets it as a float 64. */
+function encodeSum(sum: number, { name }: Codec<unknown>): Uint8Array {
+  if (!String(name).startsWith('msgpack with a schema')) return text.encode(String(sum))
+  const packed = new DataView(new ArrayBuffer(9))
+  packed.setUint8(0, MSGPACK_FLOAT_64)
+  packed.setFloat64(1, sum)
+  return new Uint8Array(packed.buffer)
+}
+
+/** Also recognizes the objects of another realm, such as Jest's. */
+function isPlainObject(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null) return false
+  const prototype: object | null = Object.getPrototypeOf(value)
+  return prototype === null || Object.getPrototypeOf(prototype) === null
 }
 
 /** For calls that only warn about a number in place of their options. */

@@ -75,6 +75,132 @@ it('requires no new member from the mocks, wrappers and settings of a program', 
   expectTypeOf<() => client.Mirror>().toExtend<client.MergedMap['mirror']>()
 })
 
+const unused = (): never => expect.unreachable()
+
+class MirrorMock<T> extends Map<string, T> implements client.Mirror<T> {
+  readonly ready: Promise<client.Mirror<T>> = Promise.resolve(this)
+  readonly closed = new Promise<client.HearsayError>(() => {})
+  readonly ageMs = 0
+  subscribe(_listener: (key: string) => void): () => void {
+    return () => {}
+  }
+  close(): void {}
+  [Symbol.dispose](): void {}
+}
+
+function setMock(members = new Set<string>()): client.MergedSet {
+  return {
+    async add(...added) {
+      for (const member of added) members.add(member.trim())
+    },
+    delete: async (first, ...others) => [first, ...others].map((member) => members.delete(member)).includes(true),
+    has: async (member) => members.has(member),
+    values: async () => members,
+    size: async () => members.size,
+    watch: unused,
+    mirror: () => new MirrorMock<true>(),
+  }
+}
+
+class StoreMock<T> implements client.Store<T> {
+  readonly #values = new MirrorMock<T>()
+  async get(key: string): Promise<T | undefined> {
+    return this.#values.get(key)
+  }
+  async put(key: string, value: T): Promise<client.Written> {
+    this.#values.set(key, value)
+    return unused()
+  }
+  mirror(): client.Mirror<T> {
+    return this.#values
+  }
+  set(): client.MergedSet {
+    return setMock()
+  }
+  sub<W>(): client.Store<W> {
+    return new StoreMock<W>()
+  }
+  getEntry = unused
+  getMany = unused
+  has = unused
+  delete = unused
+  update = unused
+  touch = unused
+  batch = unused
+  deletePrefix = unused
+  scan = unused
+  keys = unused
+  count = unused
+  watch = unused
+  counter = unused
+  map = unused
+  ranking = unused
+  publish = unused
+  subscribe = unused
+  token = unused
+  async close(): Promise<void> {}
+  async [Symbol.asyncDispose](): Promise<void> {}
+}
+
+class ClientMock<T> extends StoreMock<T> implements client.Client<T> {
+  readonly status = 'open'
+  readonly pending = 0
+  readonly node = 'mock'
+  readonly traffic = { sentBytes: 0, receivedBytes: 0 }
+  get admin(): client.Admin {
+    return unused()
+  }
+  acquire = unused
+  lead = unused
+  watchLease = unused
+}
+
+it('has handwritten mocks with exactly the members of the release', () => {
+  expectTypeOf<keyof StoreMock<V>>().toEqualTypeOf<keyof released.clientEntry.Store>()
+  expectTypeOf<keyof ClientMock<V>>().toEqualTypeOf<keyof released.clientEntry.Client>()
+  expectTypeOf<Exclude<keyof MirrorMock<V>, keyof Map<string, V>>>().toExtend<keyof released.clientEntry.Mirror>()
+})
+
+it('accepts these mocks in variables whose types are inferred', () => {
+  const replace = async (connect: typeof client.connect, createNode: typeof node.createNode) => {
+    let kv = connect<V>('a:1')
+    let store = kv.sub('a/')
+    let mirror = kv.mirror()
+    let ready = await (await createNode<V>()).mirror().ready
+    let set = kv.set('a')
+    kv = new ClientMock<V>()
+    store = new StoreMock<V>()
+    mirror = new MirrorMock<V>()
+    ready = new MirrorMock<V>()
+    set = setMock()
+    return [kv, store, mirror, ready, set]
+  }
+  expectTypeOf(replace).toBeFunction()
+  assertType<client.Connect>(<T>() => new ClientMock<T>())
+})
+
+it('accepts mapped types of what connect and mirror return, as in wrappers and the state of Vue', () => {
+  type Connected = ReturnType<client.Connect>
+  type Mirrored = ReturnType<client.Store['mirror']>
+  expectTypeOf<Readonly<Connected>>().toExtend<Connected>()
+  expectTypeOf<Omit<Connected, 'close'> & Pick<client.Client, 'close'>>().toExtend<Connected>()
+  expectTypeOf<Readonly<Mirrored>>().toExtend<Mirrored>()
+  assertType((base: ClientMock<unknown>, more: Partial<client.Client>): Connected => Object.assign(base, more))
+  assertType((base: Connected, more: Partial<Connected>): Connected => ({ ...base, ...more }))
+  assertType((kv: client.Store) => kv.mirror() as client.SnapshotMirror<V>)
+})
+
+it('lets the implementations of a program keep members that are named like later additions', () => {
+  interface OwnClient extends client.Client {
+    readonly onStatus: Set<() => void>
+  }
+  interface OwnMirror extends client.Mirror {
+    readonly snapshot: object
+  }
+  expectTypeOf<OwnClient>().toExtend<client.Client>()
+  expectTypeOf<OwnMirror>().toExtend<client.Mirror>()
+})
+
 it('infers the parameters of a mock for a method that has gained overloads', () => {
   assertType<client.Store['mirror']>((_options) => expect.unreachable())
   assertType<client.Store['watch']>((_options) => expect.unreachable())

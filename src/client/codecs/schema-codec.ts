@@ -1,0 +1,155 @@
+/**
+ * A codec that checks values with a schema. A schema converts inputs to outputs, and a typed program both reads and
+ * writes outputs. So a write is accepted only if reading its bytes gives the same output again.
+ */
+
+import { invalidArgument } from '../../core/errors.ts'
+import { type Codec, json, kindOf, strictCodec } from './codec.ts'
+import { differenceOf, withDatesAsText } from './value-shapes.ts'
+
+/** The part of [Standard Schema](https://standardschema.dev) that `withSchema` needs. `V` is the type of its output. */
+export interface StandardSchema<V = unknown> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => SchemaResult<V> | Promise<SchemaResult<V>>
+    readonly types?: { readonly output: V } | undefined
+  }
+}
+
+type SchemaResult<V> = { readonly value: V; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] }
+
+interface SchemaIssue {
+  readonly message: string
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
+}
+
+/** Zod can also convert an output back to an input, for which the standard has no call. */
+interface Reversible {
+  safeEncode?(output: unknown): { readonly success: boolean; readonly data?: unknown }
+}
+
+type RoundTrip<V> = { readonly stored: Uint8Array; readonly read: V }
+
+/** Zod also returns a promise when a function in the schema throws. */
+const NOT_SYNCHRONOUS = 'the schema is asynchronous or has thrown an error, and withSchema needs a synchronous result'
+const NOT_READ_BACK =
+  'it would be read back as another value, because the codec cannot hold it or the schema converts its own output again'
+
+/**
+ * Returns a codec that checks each written and each read value with a schema of Zod, Valibot, ArkType or any other
+ * library that follows Standard Schema: `kv.sub('users/', withSchema(User))`. Values have the type of the schema's
+ * output, and are stored with `codec`, by default `json`.
+ *
+ * A write fails with `ERR_INVALID_VALUE` if the value is invalid or could not be read back, or if the schema is
+ * asynchronous. An invalid stored value is undecodable. The message has the path and the reason of each issue, and
+ * `cause.issues` has the issues themselves. Throws `ERR_INVALID_ARGUMENT` if an argument has the wrong type.
+ */
+export function withSchema<V>(schema: StandardSchema<V>, codec: Codec<unknown> = json): Codec<V> {
+  if (typeof schema?.['~standard']?.validate !== 'function')
+    throw invalidArgument('withSchema needs a schema that follows Standard Schema, such as one of Zod')
+  return strictCodec(new SchemaCodec(schema, strictCodec(codec)))
+}
+
+class SchemaCodec<V> implements Codec<V> {
+  readonly name: string
+  readonly #schema: StandardSchema<V> & Reversible
+  readonly #codec: Codec<unknown>
+
+  constructor(schema: StandardSchema<V>, codec: Codec<unknown>) {
+    // `MapValue` recognizes `msgpack` by this name.
+    this.name = `${codec.name} with a schema`
+    this.#schema = schema
+    this.#codec = codec
+  }
+
+  encode(value: V): Uint8Array {
+    const { input, output } = this.#parse(this.#toInput(value))
+    // Prefer the output, in which defaults are fixed and stripped keys are gone. The input is the only form left if the
+    // schema converts in one direction, as from text to its length.
+    const { stored, read } =
+      this.#tryStore(this.#toInput(output)) ?? this.#tryStore(withDatesAsText(output)) ?? this.#store(input)
+    const path = differenceOf(output, read)
+    if (path !== undefined) throw errorOf([{ path, message: NOT_READ_BACK }])
+    return stored
+  }
+
+  decode(stored: Uint8Array): V {
+    const result = this.#validate(this.#codec.decode(stored))
+    if (result.issues) throw errorOf(result.issues)
+    return result.value
+  }
+
+  /** A schema that turns text into dates rejects a date, although that is what a typed program writes. */
+  #parse(given: unknown): { readonly input: unknown; readonly output: V } {
+    const direct = this.#validate(given)
+    if (!direct.issues) return { input: given, output: direct.value }
+    const input = withDatesAsText(given)
+    const converted = this.#validate(input)
+    if (converted.issues) {
+      // An issue that only one form has is about the dates, and would distract from the mistake.
+      const places = new Set(Array.from(converted.issues, placeOf))
+      const common = Array.from(direct.issues).filter((issue) => places.has(placeOf(issue)))
+      throw errorOf(common.length > 0 ? common : converted.issues)
+    }
+    // A date is still a mistake where the output has text.
+    const mistakes = Array.from(direct.issues).filter(
+      (issue) => kindAt(given, issue) !== kindAt(converted.value, issue),
+    )
+    if (mistakes.length > 0) throw errorOf(mistakes)
+    return { input, output: converted.value }
+  }
+
+  #store(form: unknown): RoundTrip<V> {
+    const stored = this.#codec.encode(form)
+    const result = this.#validate(this.#codec.decode(stored))
+    if (result.issues) throw errorOf(result.issues, `as ${this.#codec.name} stores it, it could not be read back: `)
+    return { stored, read: result.value }
+  }
+
+  #tryStore(form: unknown): RoundTrip<V> | undefined {
+    try {
+      return this.#store(form)
+    } catch {
+      // The caller tries another form, and reports the error of the last one.
+      return undefined
+    }
+  }
+
+  /** Returns the value itself unless the schema can convert it back. */
+  #toInput(value: unknown): unknown {
+    try {
+      const reversed = this.#schema.safeEncode?.(value)
+      return reversed?.success ? reversed.data : value
+    } catch {
+      // Zod throws for a schema that has only one direction.
+      return value
+    }
+  }
+
+  #validate(value: unknown): SchemaResult<V> {
+    const result = this.#schema['~standard'].validate(value)
+    if (!('then' in result)) return result
+    // The caller gets an error anyway, and an unhandled rejection would end the process.
+    result.then(undefined, () => {})
+    return { issues: [{ message: NOT_SYNCHRONOUS }] }
+  }
+}
+
+function pathOf({ path = [] }: SchemaIssue): PropertyKey[] {
+  return Array.from(path, (step) => (typeof step === 'object' ? step.key : step))
+}
+
+function placeOf(issue: SchemaIssue): string {
+  return pathOf(issue).map(String).join('.')
+}
+
+function kindAt(value: unknown, issue: SchemaIssue): string {
+  return kindOf(pathOf(issue).reduce((outer, key) => Object(outer)[key], value))
+}
+
+function errorOf(issues: readonly SchemaIssue[], preface = ''): Error {
+  const reasons = Array.from(issues, (issue) => {
+    const place = placeOf(issue)
+    return place === '' ? issue.message : `${place}: ${issue.message}`
+  })
+  return Object.assign(new Error(preface + reasons.join('; ')), { issues })
+}

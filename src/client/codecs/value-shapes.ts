@@ -1,0 +1,43 @@
+/** The two walks through a value that `withSchema` needs. */
+
+import { compareBytes } from '../../core/model/entry.ts'
+import { isBytes, kindOf } from './codec.ts'
+
+/**
+ * Returns the path of the first difference, or `undefined` if there is none. The order of fields, fields with
+ * `undefined`, and the sign of 0 do not count.
+ */
+export function differenceOf(a: unknown, b: unknown): string[] | undefined {
+  if (a === b || Object.is(a, b)) return undefined
+  if (!isObject(a) || !isObject(b) || kindOf(a) !== kindOf(b)) return []
+  if (isBytes(a) && isBytes(b)) return compareBytes(a, b) === 0 ? undefined : []
+  const left = contentsOf(a)
+  const right = contentsOf(b)
+  if (!isObject(left) || !isObject(right)) return differenceOf(left, right)
+  for (const name of Object.keys({ ...left, ...right })) {
+    const path = differenceOf(left[name], right[name])
+    if (path !== undefined) return [name, ...path]
+  }
+  return undefined
+}
+
+/** Dates, URLs, Maps and Sets have no fields. */
+function contentsOf(value: Fields): unknown {
+  if (typeof value.toJSON === 'function') return value.toJSON()
+  return Symbol.iterator in value ? Array.from(value as Iterable<unknown>) : value
+}
+
+/** Returns a copy in which each date, URL or the like is replaced by the result of its `toJSON`. */
+export function withDatesAsText(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withDatesAsText)
+  if (!isObject(value) || isBytes(value)) return value
+  if (typeof value.toJSON === 'function') return value.toJSON()
+  if (kindOf(value) !== 'Object') return value
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, withDatesAsText(field)]))
+}
+
+type Fields = { readonly [name: string]: unknown; readonly toJSON?: unknown }
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null
+}
