@@ -24,8 +24,12 @@ interface SchemaIssue {
 
 /** Zod can also convert an output back to an input, for which the standard has no call. */
 interface Reversible {
-  safeEncode?(output: unknown): { readonly success: boolean; readonly data?: unknown }
+  safeEncode?(output: unknown): Reversed
 }
+
+type Reversed =
+  | { readonly success: true; readonly data: unknown }
+  | { readonly success: false; readonly error: { readonly issues: readonly SchemaIssue[] } }
 
 type RoundTrip<V> = { readonly stored: Uint8Array; readonly read: V }
 
@@ -62,11 +66,15 @@ class SchemaCodec<V> implements Codec<V> {
   }
 
   encode(value: V): Uint8Array {
-    const { input, output } = this.#parse(this.#toInput(value))
+    const reversed = this.#reverse(value)
+    const { input, output } = this.#parse(reversed?.success ? reversed.data : value)
+    const reversedOutput = this.#reverse(output)
+    const form = reversedOutput?.success ? reversedOutput.data : output
+    // An invalid output must not pass for an input of the same type, as 500 euros would for 500 cents.
+    if (reversed?.success === false && differenceOf(form, output, 'within types')) throw errorOf(reversed.error.issues)
     // Prefer the output, in which defaults are fixed and stripped keys are gone. The input is the only form left if the
     // schema converts in one direction, as from text to its length.
-    const { stored, read } =
-      this.#tryStore(this.#toInput(output)) ?? this.#tryStore(withDatesAsText(output)) ?? this.#store(input)
+    const { stored, read } = this.#tryStore(form) ?? this.#tryStore(withDatesAsText(output)) ?? this.#store(input)
     const path = differenceOf(output, read)
     if (path !== undefined) throw errorOf([{ path, message: NOT_READ_BACK }])
     return stored
@@ -114,14 +122,12 @@ class SchemaCodec<V> implements Codec<V> {
     }
   }
 
-  /** Returns the value itself unless the schema can convert it back. */
-  #toInput(value: unknown): unknown {
+  #reverse(output: unknown): Reversed | undefined {
     try {
-      const reversed = this.#schema.safeEncode?.(value)
-      return reversed?.success ? reversed.data : value
+      return this.#schema.safeEncode?.(output)
     } catch {
       // Zod throws for a schema that has only one direction.
-      return value
+      return undefined
     }
   }
 

@@ -5,20 +5,25 @@ import { isBytes, kindOf } from './codec.ts'
 
 /**
  * Returns the path of the first difference, or `undefined` if there is none. The order of fields, fields with
- * `undefined`, and the sign of 0 do not count.
+ * `undefined`, and the sign of 0 do not count. Nor do parts of different types if the scope is `within types`.
  */
-export function differenceOf(a: unknown, b: unknown): string[] | undefined {
+export function differenceOf(a: unknown, b: unknown, scope?: 'within types'): string[] | undefined {
   if (a === b || Object.is(a, b)) return undefined
+  if (scope === 'within types' && typeOf(a) !== typeOf(b)) return undefined
   if (!isObject(a) || !isObject(b) || kindOf(a) !== kindOf(b)) return []
   if (isBytes(a) && isBytes(b)) return compareBytes(a, b) === 0 ? undefined : []
   const left = contentsOf(a)
   const right = contentsOf(b)
-  if (!isObject(left) || !isObject(right)) return differenceOf(left, right)
+  if (!isObject(left) || !isObject(right)) return differenceOf(left, right, scope)
   for (const name of Object.keys({ ...left, ...right })) {
-    const path = differenceOf(left[name], right[name])
+    const path = differenceOf(left[name], right[name], scope)
     if (path !== undefined) return [name, ...path]
   }
   return undefined
+}
+
+function typeOf(value: unknown): string {
+  return isObject(value) ? kindOf(value) : typeof value
 }
 
 /** Dates, URLs, Maps and Sets have no fields. */

@@ -51,10 +51,24 @@ describe.each([json, msgpack])('over $name', (inner) => {
     expect(codec.decode(stored)).toEqual(codec.decode(stored))
   })
 
-  it('converts the output of a Zod codec back', () => {
-    const euros = z.codec(z.int(), z.number(), { decode: (cents) => cents / 100, encode: (whole) => whole * 100 })
-    const codec = codecOf(z.object({ euros }), inner)
-    expect(inner.decode(codec.encode({ euros: 5 }))).toEqual({ euros: 500 })
+  describe('with a codec of Zod', () => {
+    const at = z.codec(z.int(), z.date(), { decode: toDate, encode: Number })
+    const euros = z.codec(z.int(), z.number().max(100), { decode: (cents) => cents / 100, encode: (all) => all * 100 })
+    const orders = codecOf(z.object({ at, euros }), inner)
+
+    it('converts the output back', () => {
+      expect(inner.decode(orders.encode({ at: DATE, euros: 5 }))).toEqual({ at: 0, euros: 500 })
+    })
+
+    it('accepts an input whose type differs from that of the output', () => {
+      const codec = codecOf(z.object({ at }), inner)
+      expect(codec.decode(codec.encode({ at: 0 }))).toEqual({ at: DATE })
+    })
+
+    it('does not take an invalid output for an input', () => {
+      expect(() => codecOf(euros, inner).encode(500)).toThrow(invalid(/<=100/))
+      expect(() => orders.encode({ at: 0, euros: 5 })).toThrow(invalid(/at: .*expected date/))
+    })
   })
 
   it('stores the input of a schema that rejects its own output', () => {
