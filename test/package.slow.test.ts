@@ -136,8 +136,8 @@ describeTogether('the package', () => {
 
   it('loads by import and by require, from all entries', async () => {
     const exported = {
-      hearsay: ['HearsayError', 'bytes', 'createNode', 'json', 'string'],
-      'hearsay/client': ['HearsayError', 'bytes', 'connect', 'json', 'string'],
+      hearsay: ['HearsayError', 'bytes', 'createNode', 'json', 'string', 'withSchema'],
+      'hearsay/client': ['HearsayError', 'bytes', 'connect', 'json', 'string', 'withSchema'],
       'hearsay/offline': ['offline'],
       'hearsay/level': ['HearsayLevel'],
       'hearsay/keyv': ['KeyvHearsay'],

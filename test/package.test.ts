@@ -27,7 +27,7 @@ describeTogether('the package', () => {
       const { msgpack } = await import('./dist/browser/msgpack.js')
       try { msgpack.encode(() => {}) } catch (error) { console.log(error instanceof all.HearsayError, ...Object.keys(all)) }`
     const { stdout: out } = await runIn(ROOT, process.execPath, '--input-type=module', '-e', ask, 'hearsay/browser')
-    expect(out).toBe('true HearsayError bytes connect json offline string\n')
+    expect(out).toBe('true HearsayError bytes connect json offline string withSchema\n')
   })
 
   it('refuses the versions of Node.js that package.json excludes, and neither Bun nor Deno', async () => {
