@@ -5,7 +5,7 @@
 
 import { invalidArgument } from '../../core/errors.ts'
 import { type Codec, json, kindOf, strictCodec } from './codec.ts'
-import { differenceOf, withDatesAsText } from './value-shapes.ts'
+import { differenceOf, withDatesAsText, withFieldsOf } from './value-shapes.ts'
 
 /** The part of [Standard Schema](https://standardschema.dev) that `withSchema` needs. `V` is the type of its output. */
 export interface StandardSchema<V = unknown> {
@@ -72,9 +72,9 @@ class SchemaCodec<V> implements Codec<V> {
     const form = reversedOutput?.success ? reversedOutput.data : output
     // An invalid output must not pass for an input of the same type, as 500 euros would for 500 cents.
     if (reversed?.success === false && differenceOf(form, output, 'within types')) throw errorOf(reversed.error.issues)
-    // Prefer the output, in which defaults are fixed and stripped keys are gone. The input is the only form left if the
-    // schema converts in one direction, as from text to its length.
-    const { stored, read } = this.#tryStore(form) ?? this.#tryStore(withDatesAsText(output)) ?? this.#store(input)
+    // Prefer the output, in which defaults are fixed and stripped keys are gone.
+    const { stored, read } =
+      this.#tryStore(form) ?? this.#tryStore(withDatesAsText(output)) ?? this.#storeInput(input, output)
     const path = differenceOf(output, read)
     if (path !== undefined) throw errorOf([{ path, message: NOT_READ_BACK }])
     return stored
@@ -104,6 +104,17 @@ class SchemaCodec<V> implements Codec<V> {
     )
     if (mistakes.length > 0) throw errorOf(mistakes)
     return { input, output: converted.value }
+  }
+
+  /**
+   * The input is the only form left if the schema converts in one direction, as from text to its length. It lacks the
+   * defaults, and a round trip within one millisecond does not reveal that a default is the current time.
+   */
+  #storeInput(input: unknown, output: V): RoundTrip<V> {
+    // If the schema accepts its output, the codec is at fault, and this reports why.
+    if (!this.#validate(output).issues) return this.#store(output)
+    const completed = this.#tryStore(withFieldsOf(output, input))
+    return completed && !differenceOf(output, completed.read) ? completed : this.#store(input)
   }
 
   #store(form: unknown): RoundTrip<V> {

@@ -1,4 +1,4 @@
-/** The two walks through a value that `withSchema` needs. */
+/** The walks through a value that `withSchema` needs. */
 
 import { compareBytes } from '../../core/model/entry.ts'
 import { isBytes, kindOf } from './codec.ts'
@@ -39,6 +39,14 @@ export function withDatesAsText(value: unknown): unknown {
   if (typeof value.toJSON === 'function') return value.toJSON()
   if (kindOf(value) !== 'Object') return value
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, withDatesAsText(field)]))
+}
+
+/** Returns a copy of `input` with the fields of `output`: defaults are filled in, and stripped keys are removed. */
+export function withFieldsOf(output: unknown, input: unknown): unknown {
+  if (input === undefined) return output
+  if (Array.isArray(input) && Array.isArray(output)) return input.map((item, at) => withFieldsOf(output[at], item))
+  if (!isObject(input) || !isObject(output) || kindOf(input) !== 'Object' || kindOf(output) !== 'Object') return input
+  return Object.fromEntries(Object.entries(output).map(([name, field]) => [name, withFieldsOf(field, input[name])]))
 }
 
 type Fields = { readonly [name: string]: unknown; readonly toJSON?: unknown }

@@ -76,6 +76,22 @@ describe.each([json, msgpack])('over $name', (inner) => {
     expect(codec.decode(codec.encode({ big: '5' }))).toEqual({ big: 5n })
   })
 
+  it('fixes defaults and removes stripped keys beside a field that converts in one direction', () => {
+    const line = z.object({ at: z.number().default(() => now), big: z.string().transform(BigInt) })
+    const codec = codecOf(z.array(line), inner)
+    let now = 1
+    const stored = codec.encode([{ big: '5', password: 'secret' }])
+    now = 2
+    expect(codec.decode(stored)).toEqual([{ at: 1, big: 5n }])
+    expect(inner.decode(stored)).toEqual([{ at: 1, big: '5' }])
+  })
+
+  it('stores the input of a schema that renames fields', () => {
+    const renaming = z.object({ a: z.number(), b: z.number().optional() }).transform(({ a, b }) => ({ x: a, y: b }))
+    const codec = codecOf(renaming, inner)
+    expect(codec.decode(codec.encode({ a: 1, b: 2 }))).toEqual({ x: 1, y: 2 })
+  })
+
   it('refuses a transform that would change the value at each update', () => {
     const codec = codecOf(z.object({ price: z.number().transform((price) => price * 100) }), inner)
     expect(() => codec.encode({ price: 5 })).toThrow(invalid(/price: it would be read back as another value/))
@@ -115,6 +131,11 @@ describe.each([json, msgpack])('over $name', (inner) => {
 describe('withSchema', () => {
   it('refuses a date that JSON would store as text which the schema rejects', () => {
     expect(() => withSchema(z.date()).encode(DATE)).toThrow(invalid(/could not be read back: .*expected date/))
+  })
+
+  it('refuses such a date as a default too, which each read would otherwise make anew', () => {
+    const codec = codecOf(z.object({ created: z.date().default(() => DATE) }))
+    expect(() => codec.encode({})).toThrow(invalid(/could not be read back: created: .*expected date/))
   })
 
   it('works over the codec string', () => {
