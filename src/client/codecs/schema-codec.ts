@@ -66,6 +66,8 @@ class SchemaCodec<V> implements Codec<V> {
   }
 
   encode(value: V): Uint8Array {
+    // A schema without required fields may take a promise for an empty object.
+    if (kindOf(value) === 'Promise') throw errorOf([{ message: 'it is a promise; await it first' }])
     const reversed = this.#reverse(value)
     const { input, output } = this.#parse(reversed?.success ? reversed.data : value)
     const reversedOutput = this.#reverse(output)

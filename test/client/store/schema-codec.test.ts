@@ -138,6 +138,11 @@ describe('withSchema', () => {
     expect(() => codec.encode({})).toThrow(invalid(/could not be read back: created: .*expected date/))
   })
 
+  it('refuses a promise, which a schema without required fields would take for an empty object', () => {
+    const codec = codecOf(z.object({ theme: z.string().default('light') }))
+    expect(() => codec.encode(Promise.resolve({ theme: 'dark' }))).toThrow(invalid(/await it first/))
+  })
+
   it('works over the codec string', () => {
     expect(string.decode(withSchema(z.string().trim(), string).encode(' on '))).toBe('on')
   })
