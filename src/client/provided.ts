@@ -1,6 +1,6 @@
 /**
- * Members that every object from hearsay has, but that a program's mock or wrapper may lack. A required member would
- * break `let kv = connect(url)` followed by `kv = mock`, and an ordinary optional one cannot be called without a check.
+ * Members that every object from hearsay has, but that its released type lacks. A program gets them by declaring a type
+ * with these members. A required member would need a cast, and an ordinary optional one a check before each call.
  *
  * TypeScript adds `undefined` to an optional member of a mapped type only if its type does not mention `void`. So these
  * members are optional in assignments, and defined when they are read.

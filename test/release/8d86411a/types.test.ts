@@ -187,6 +187,8 @@ it('accepts mapped types of what connect and mirror return, as in wrappers and t
   expectTypeOf<Readonly<Mirrored>>().toExtend<Mirrored>()
   assertType((base: ClientMock<unknown>, more: Partial<client.Client>): Connected => Object.assign(base, more))
   assertType((base: Connected, more: Partial<Connected>): Connected => ({ ...base, ...more }))
+  assertType((base: ClientMock<unknown>, more: Partial<Connected>): Connected => Object.assign(base, more))
+  assertType((base: MirrorMock<unknown>, more: Partial<Mirrored>): Mirrored => Object.assign(base, more))
   assertType((kv: client.Store) => kv.mirror() as client.SnapshotMirror<V>)
 })
 
@@ -197,8 +199,8 @@ it('lets the implementations of a program keep members that are named like later
   interface OwnMirror extends client.Mirror {
     readonly snapshot: object
   }
-  expectTypeOf<OwnClient>().toExtend<client.Client>()
-  expectTypeOf<OwnMirror>().toExtend<client.Mirror>()
+  expectTypeOf<OwnClient>().toExtend<ReturnType<client.Connect>>()
+  expectTypeOf<OwnMirror>().toExtend<ReturnType<client.Store['mirror']>>()
 })
 
 it('infers the parameters of a mock for a method that has gained overloads', () => {
