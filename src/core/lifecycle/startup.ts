@@ -168,6 +168,8 @@ export class Startup {
     const forgotten = parseOrigin(membership.forgottenRuns.of(options.name) ?? '')
     identity.startRun(Math.max(former?.run ?? 0, forgotten?.run ?? 0) + 1, now)
     for (const fact of salvagedEntries.memberRecords.splice(0)) effects.append(fact)
+    // A backup of another node, or the log of an older version, has no cuts for the runs that have ended.
+    membership.forgetting.endedCuts.noteCopy(state.coverage.versionVector.toEntries())
     if (this.ownSecret.isLost) effects.log('error', {}, SECRET_IS_LOST)
     this.ensureFounders()
     voting.election.start(now)

@@ -4,7 +4,6 @@
  * many members die. All times are HLC.
  */
 
-import { type OriginId, parseOrigin } from '../model/origin.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
 import type { Effects } from '../state/effects.ts'
 
@@ -18,17 +17,11 @@ interface Loss {
   readonly size: number
 }
 
-interface LostMember extends Pick<Loss, 'from' | 'to'> {
-  readonly origin: OriginId
-}
-
 export class MissedCuts {
   readonly #effects: Effects
   readonly #slack: number
   /** At most two, the earlier one first. */
   #losses: readonly Loss[] = []
-  /** The latest stable time of this process. */
-  #stableTime = Number.POSITIVE_INFINITY
   /** Since when this node has missed no member. */
   #reunitedAt = Number.POSITIVE_INFINITY
 
@@ -47,6 +40,11 @@ export class MissedCuts {
     return [...new Set(this.#losses.flatMap(({ from, to }) => [Math.max(0, from - this.#slack), from, to]))]
   }
 
+  /** The latest time at which a missed member is known to have run; `-Infinity` without a loss. */
+  get lastSign(): number {
+    return this.#losses.at(-1)?.to ?? Number.NEGATIVE_INFINITY
+  }
+
   recover({ notes }: MemberNotesRecord): void {
     const numbers = new Map(notes)
     this.#losses = Array.from({ length: Math.min(2, numbers.get('losses') ?? 0) }, (_, index) => ({
@@ -62,15 +60,8 @@ export class MissedCuts {
   }
 
   /** Notes members that this node is about to miss. */
-  add(members: readonly LostMember[]): void {
-    if (members.length > 0) this.#merge(members.map((member) => this.#lossOf(member)))
-  }
-
-  /** If the member has restarted since the latest stable time, this node may also lack writes of its previous run. */
-  #lossOf({ origin, from, to }: LostMember): Loss {
-    const { run = 1, birth = 0 } = parseOrigin(origin) ?? {}
-    const hasRestarted = run > 1 && birth > this.#stableTime
-    return { from: hasRestarted ? this.#stableTime : from, to, size: 1 }
+  add(members: readonly Pick<Loss, 'from' | 'to'>[]): void {
+    if (members.length > 0) this.#merge(members.map((member) => ({ ...member, size: 1 })))
   }
 
   /**
@@ -89,7 +80,6 @@ export class MissedCuts {
    * renewals arrive later than the members do.
    */
   settle(missesMembers: boolean, stableTime: number | undefined, clock: number): void {
-    this.#stableTime = stableTime ?? this.#stableTime
     this.#reunitedAt = missesMembers ? Number.POSITIVE_INFINITY : Math.min(this.#reunitedAt, clock)
     const hasAllRenewals = stableTime !== undefined && stableTime > this.#reunitedAt
     if (hasAllRenewals && !this.isEmpty) this.#set([])

@@ -32,12 +32,13 @@ export class DroppedValues {
   /** Called before each collection. Notes which members are absent. */
   follow(): void {
     const { membership, state, options } = this.#context
-    const { minority, missedCuts } = membership.forgetting
+    const { minority, missedCuts, endedCuts } = membership.forgetting
     // An early collection stays below this time.
     const keptFrom = state.clock.last - options.backlogKeepMs * HLC_PER_MS
     const runs = Array.from(membership.members.values(), ({ heartbeat }) => heartbeat.origin)
     const lagging = runs.filter((run) => state.coverage.versionVector.get(run) < keptFrom)
-    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...missedCuts.cuts]
+    const ended = endedCuts.times().filter((cut) => cut < keptFrom)
+    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...missedCuts.cuts]
     this.#sparing = { floor: 0, cuts, slack: options.backlogSlackMs * HLC_PER_MS }
     this.#absent = [...lagging, ...minority.missedRuns].map(nameOf)
   }

@@ -81,6 +81,8 @@ export class Commits {
     const isLive = (origin: OriginId): boolean =>
       isCurrent(origin) && membership.members.get(nameOf(origin))?.status === 'alive'
     for (const entry of last) staged.push(entry)
+    const newClaims = claims.versionVector.filter(([origin, time]) => time > state.coverage.latestWrites.get(origin))
+    membership.forgetting.endedCuts.noteCopy(newClaims)
     effects.append({ kind: 'commit', exchange, entries: last, ...state.coverage.claimsToLog(claims, isLive) })
     state.commit(staged, run.origin, senderLacks)
     for (const [, time] of claims.versionVector) state.clock.observe(time, now.wallMs)

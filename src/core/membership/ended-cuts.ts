@@ -1,0 +1,147 @@
+/**
+ * The rule `ended` of `memory/README.md`: remembers up to when this node had the writes of runs that have ended. Their
+ * later touches may still be on other members, so the keys that existed then are spared until each member that may have
+ * such a touch has shared this node's view. All times are HLC.
+ */
+
+import { aheadByOf, nameOf, type OriginId } from '../model/origin.ts'
+import type { VectorEntries, VersionVector } from '../model/version-vector.ts'
+import type { MemberNotesRecord } from '../protocol/log-record.ts'
+import type { Effects } from '../state/effects.ts'
+import type { Member, MemberTable } from './member-table.ts'
+
+/** Each cut can spare one copy of the data that expires. */
+export const ENDED_CUTS_MAX = 16
+
+interface EndedCut {
+  readonly time: number
+  /** The node whose runs alone the cut waits for; `undefined` if there are several, and after a restart. */
+  readonly node: string | undefined
+  /** The members that have had this node's view since, and so have no write of an ended run that it lacks. */
+  readonly confirmedBy: WeakSet<Member>
+}
+
+interface Parts {
+  /** The name of this node. */
+  readonly name: string
+  readonly members: MemberTable
+  readonly versionVector: VersionVector
+  readonly effects: Effects
+  /** A member may have received writes for this long after it was last heard. */
+  readonly slack: number
+  /** The latest time at which a member that this node misses is known to have run. */
+  lastSignOfMissed(): number
+  lastSignOf(member: Member): number
+}
+
+export class EndedCuts {
+  readonly #parts: Parts
+  /** In ascending order of time. */
+  #cuts: readonly EndedCut[] = []
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** The cuts of a `Collection`, without those that wait only for the previous runs of the node `except`. */
+  times(except?: string): number[] {
+    return this.#cuts.filter(({ node }) => node === undefined || node !== except).map(({ time }) => time)
+  }
+
+  recover({ notes }: MemberNotesRecord): void {
+    this.#cuts = notes.filter(([name]) => name !== 'cuts').map(([, time]) => newCut(time, undefined))
+  }
+
+  /** The records for a checkpoint. */
+  records(): readonly MemberNotesRecord[] {
+    return this.#cuts.length === 0 ? [] : [this.#record]
+  }
+
+  /** Call it before the end of the run is logged, and before the version vector reverts to its last write. */
+  noteEnd(run: OriginId): void {
+    this.#add(newCut(this.#parts.versionVector.get(run), nameOf(run)))
+  }
+
+  /** As `noteEnd` for a member that is forgotten. It may have passed writes to members that have confirmed a cut. */
+  noteDeparture(member: Member): void {
+    this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : newCut(cut.time, cut.node)))
+    this.noteEnd(member.heartbeat.origin)
+  }
+
+  /**
+   * Notes a state that this node has copied from a peer or read from its log. Its source may have lacked the last writes
+   * of the runs that have ended, and the newest of their claims shows how far it had come.
+   */
+  noteCopy(claims: VectorEntries): void {
+    const { name, members } = this.#parts
+    let newest: EndedCut | undefined
+    for (const [run, time] of claims) {
+      const isNewest = time > (newest?.time ?? 0)
+      if (!isNewest || members.isCurrent(run) || nameOf(run) === name || aheadByOf(run) > 0) continue
+      newest = newCut(time, nameOf(run))
+    }
+    if (newest !== undefined) this.#add(newest)
+  }
+
+  /** Called before each collection, with a view hash that was computed from the current members. */
+  settle(ownViewHash: string): void {
+    if (this.#cuts.length === 0) return
+    const members = [...this.#parts.members.values()]
+    const agreeing = members.filter(({ heartbeat }) => heartbeat.viewHash === ownViewHash)
+    for (const { confirmedBy } of this.#cuts) for (const member of agreeing) confirmedBy.add(member)
+    const awaited = this.#cuts.filter((cut) => this.#isAwaited(cut, members))
+    if (awaited.length < this.#cuts.length) this.#set(awaited)
+  }
+
+  /** A member that fell silent before the cut does not count, or a dead one would preserve the cuts of all deploys. */
+  #isAwaited({ time, confirmedBy }: EndedCut, members: readonly Member[]): boolean {
+    const { slack, lastSignOf, lastSignOfMissed } = this.#parts
+    if (lastSignOfMissed() >= time - slack) return true
+    return members.some((member) => !confirmedBy.has(member) && lastSignOf(member) >= time - slack)
+  }
+
+  #add(added: EndedCut): void {
+    const same = this.#cuts.find(({ time }) => time === added.time)
+    const others = this.#cuts.filter((cut) => cut !== same)
+    const cuts = [...others, same === undefined ? added : absorbing(same, added)]
+    cuts.sort((one, other) => one.time - other.time)
+    this.#set(thinned(cuts, this.#parts.slack))
+  }
+
+  #set(cuts: readonly EndedCut[]): void {
+    const formerTimes = this.times().join()
+    this.#cuts = cuts
+    if (this.times().join() !== formerTimes) this.#parts.effects.append(this.#record)
+  }
+
+  get #record(): MemberNotesRecord {
+    const times = this.#cuts.map(({ time }, index) => [`cut${index}`, time] as const)
+    return { kind: 'memberNotes', topic: 'endedCuts', notes: [['cuts', times.length], ...times] }
+  }
+}
+
+function newCut(time: number, node: string | undefined): EndedCut {
+  return { time, node, confirmedBy: new WeakSet() }
+}
+
+/** `cut`, which now also waits for the runs of `other`. */
+function absorbing(cut: EndedCut, other: EndedCut): EndedCut {
+  return newCut(cut.time, cut.node === other.node ? cut.node : undefined)
+}
+
+/**
+ * Drops the cut whose neighbours are closest to each other. If they are within `slack`, they spare all of its keys.
+ * Otherwise it is dropped only above the maximum, and they spare its keys unless these were created and ended between them.
+ */
+function thinned(cuts: readonly EndedCut[], slack: number): readonly EndedCut[] {
+  const times = cuts.map(({ time }) => time)
+  const spans = times.map(
+    (_, at) => (times[at + 1] ?? Number.POSITIVE_INFINITY) - (times[at - 1] ?? Number.NEGATIVE_INFINITY),
+  )
+  const shortest = Math.min(...spans)
+  const at = spans.indexOf(shortest)
+  const dropped = cuts[at]
+  if (dropped === undefined || (shortest > slack && cuts.length <= ENDED_CUTS_MAX)) return cuts
+  const merged = cuts.map((cut, index) => (Math.abs(index - at) === 1 ? absorbing(cut, dropped) : cut))
+  return merged.toSpliced(at, 1)
+}
