@@ -19,6 +19,7 @@ import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
 import { checkRelays } from './relays.ts'
+import { checkRenewals } from './renewals.ts'
 import { checkSlowLinks } from './slow-links.ts'
 import { checkStaleness } from './staleness.ts'
 import { checkVoters, isForgettingRisky } from './voters.ts'
@@ -48,6 +49,7 @@ export function diagnose(
     ...checkDisks(inspections),
     ...checkSlowLinks(inspections),
     ...checkMemory(inspections),
+    ...checkRenewals(inspections),
     ...checkMemoryOfPastRuns(statuses),
     ...checkKeyHistory(statuses),
   ]

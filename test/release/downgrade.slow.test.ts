@@ -11,7 +11,15 @@ import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { BackupEncoder } from '../../src/storage/checkpoint/backup-encoder.ts'
 import { run } from '../cli/command.ts'
 import { runAlone } from '../core/clusters.ts'
-import { absentMember, bringBack, checkpointOf, entriesOf, KEEP_HEARTBEATS, put } from '../core/memory/short-memory.ts'
+import {
+  absentMember,
+  bringBack,
+  checkpointOf,
+  entriesOf,
+  KEEP_HEARTBEATS,
+  put,
+  restarted,
+} from '../core/memory/short-memory.ts'
 import { deliverAll, type ReplicaBench, runHeartbeats } from '../core/replica-bench.ts'
 import { newFolder } from '../platform/folders.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
@@ -87,6 +95,16 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
       for (const log of [c.records, checkpointOf(c)]) await expectRestores(c, log)
     },
   )
+
+  it('reads the log and the checkpoint of a node that spares keys for an ended run', async () => {
+    const [a, b, c] = absentMember({}, [put('kept'), put('spared', 1, 8_000)])
+    runAlone(16, a, b, c)
+    c.receive(restarted(a, a.records), { kind: 'gossip', updates: [] })
+    for (const log of [c.records, checkpointOf(c)]) {
+      expect(log).toContainEqual(expect.objectContaining({ topic: 'endedCuts' }))
+      await expectRestores(c, log)
+    }
+  })
 
   it('reads a checkpoint that records since when keys are held', async () => {
     const { a, checkpoint } = story()

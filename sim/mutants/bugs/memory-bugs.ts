@@ -6,6 +6,7 @@ const GUARD = 'src/core/memory/memory-guard.ts'
 const ADMISSION = 'src/core/memory/admission.ts'
 const EVICTION = 'src/core/memory/eviction.ts'
 const BACKLOG = 'src/core/memory/backlog-guard.ts'
+const ENDED = 'src/core/membership/ended-cuts.ts'
 const ROOM = 'src/core/memory/transfer-room.ts'
 const RESOLUTION = 'src/core/reconcile/resolution.ts'
 
@@ -299,6 +300,35 @@ const BUGS: readonly Mutant[] = [
     file: BACKLOG,
     find: 'return isShort ?',
     replace: 'return true ?',
+  },
+  {
+    id: 'ended-run-not-awaited',
+    rule: 'ended',
+    checker: 'I7',
+    text: 'A node stops sparing values when their renewer has restarted, although it lacks the writes of that run.',
+    scenario: 'missed-deploys',
+    file: ENDED,
+    find: 'this.#isAwaited(cut, members)',
+    replace: 'false',
+  },
+  {
+    id: 'ended-cut-confirmed-by-any',
+    rule: 'ended',
+    checker: 'I7',
+    text: 'A node stops waiting for an ended run once the other node of its shop has the same view.',
+    scenario: 'missed-deploys',
+    file: ENDED,
+    find: 'this.#isAwaited(cut, members)',
+    replace: 'agreeing.length === 0',
+  },
+  {
+    id: 'ended-cut-kept',
+    rule: 'ended',
+    checker: 'I34',
+    text: 'A dead member makes a node spare values for every run that has ended since.',
+    file: ENDED,
+    find: ' && lastSignOf(member) >= time - slack',
+    replace: '',
   },
   {
     id: 'spared-when-full',

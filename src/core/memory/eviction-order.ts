@@ -94,10 +94,7 @@ export class EvictionOrder implements RowObserver {
 
   /** The approximate memory of a live row. */
   bytesAt(row: number): number {
-    const { records } = this.#store
-    const expiryBytes = records.expiryAt(row) === Number.POSITIVE_INFINITY ? 0 : QUEUED_BYTES
-    records.locateKey(row)
-    return STORED_ROW_BYTES + expiryBytes + records.keyEnd - records.keyStart + records.valueLengthAt(row)
+    return livingBytesAt(this.#store, row)
   }
 
   #hasQueuedRow(key: string): boolean {
@@ -117,4 +114,11 @@ export class EvictionOrder implements RowObserver {
   #isQueued(row: number): boolean {
     return row !== NO_ROW && this.#living.has(row) && !this.#passed.has(row)
   }
+}
+
+/** The memory of a row with a visible entry. */
+export function livingBytesAt({ records }: Store, row: number): number {
+  const expiryBytes = records.expiryAt(row) === Number.POSITIVE_INFINITY ? 0 : QUEUED_BYTES
+  records.locateKey(row)
+  return STORED_ROW_BYTES + expiryBytes + records.keyEnd - records.keyStart + records.valueLengthAt(row)
 }

@@ -9,6 +9,7 @@ import type { Shortage } from '../memory/transfer-room.ts'
 import { collectableFrom, type Entry, encodedSize } from '../model/entry.ts'
 import { batchesOf } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
+import type { LostRenewals } from './lost-renewals.ts'
 
 export class Removals {
   /**
@@ -17,12 +18,14 @@ export class Removals {
   floor: number
   readonly #context: ReplicaContext
   readonly #staging: Staging
+  readonly #lostRenewals: LostRenewals
   /** For each degree of shortage, how far `#nextStaged` has read. */
   readonly #examined = { cache: { next: 0 }, all: { next: 0 } }
 
-  constructor(context: ReplicaContext, staging: Staging, floor: number) {
+  constructor(context: ReplicaContext, staging: Staging, lostRenewals: LostRenewals, floor: number) {
     this.#context = context
     this.#staging = staging
+    this.#lostRenewals = lostRenewals
     this.floor = floor
   }
 
@@ -67,6 +70,7 @@ export class Removals {
     const { state, effects } = this.#context
     const removed = state.keysRemovedBy(removals)
     if (removed.length === 0) return
+    this.#lostRenewals.noteRemovedAhead(removed)
     const { floor } = this
     effects.append({
       kind: 'reconciled',

@@ -24,6 +24,7 @@ import type { Now } from '../protocol/step.ts'
 import { isRemovedBy, removalOf } from '../store/staged-removals.ts'
 import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
+import { LostRenewals, mayHaveEndedUnrenewed } from './lost-renewals.ts'
 import { Removals } from './removals.ts'
 import { resolveKey } from './resolve-key.ts'
 
@@ -58,8 +59,9 @@ export class Resolution {
     taken: 0,
     removed: 0,
   }
-  /** The unexplained differences for which no eviction can account. */
+  /** The unexplained differences for which neither an eviction nor a lost renewal can account. */
   damagedKeys = 0
+  readonly lostRenewals: LostRenewals
   /** The rule `ceiling`: the node has left out values, so it must not commit. */
   isPartial = false
   readonly #context: ReplicaContext
@@ -80,7 +82,8 @@ export class Resolution {
     this.staging = options.staging
     this.#seenBefore = context.state.coverage.versionVector.view()
     this.#remoteVector = completedVector(options.remote.versionVector, options.rest)
-    this.#removals = new Removals(context, options.staging, options.remote.floor)
+    this.lostRenewals = new LostRenewals(context, options.remote, this.#seenBefore, this.#remoteCovers)
+    this.#removals = new Removals(context, options.staging, this.lostRenewals, options.remote.floor)
   }
 
   take(answers: Answers, now: Now): void {
@@ -168,7 +171,10 @@ export class Resolution {
     const isLasting = greatest?.kind === 'live' && collectableFrom(greatest) > mayBeCollectedUpTo
     if (isLasting && !isSameEntry(resolved, greatest)) {
       this.counts.unexplained++
-      if (!this.#mayBeEvicted(greatest)) this.damagedKeys++
+      const isLostHere = remote === undefined && this.lostRenewals.note(greatest, this.#removals.floor)
+      // The peer reports the loss when it reconciles with this node.
+      const isLostThere = own === undefined && mayHaveEndedUnrenewed(greatest, this.#context.state.floor)
+      if (!isLostHere && !isLostThere && !this.#mayBeEvicted(greatest)) this.damagedKeys++
     }
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++

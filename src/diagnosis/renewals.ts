@@ -1,0 +1,63 @@
+/** Checks that values which are renewed with `touch` would survive a partition, and reports those that have not. */
+
+import type { MemoryReport } from '../core/protocol/report.ts'
+import { type Finding, findingsOf } from './finding.ts'
+import type { NodeView } from './node-inspection.ts'
+import { count, namesOrCount, size } from './words.ts'
+
+/**
+ * The sizing rule of `docs/memory.md`. A node that is cut off keeps its expired values beside their successors, and then
+ * receives the renewed ones. Other data must leave room for the default budget of the backlog.
+ */
+const EXPIRING_FACTOR = 3
+const LASTING_FACTOR = 1.4
+/** The advised limit has this much to spare, so that slight growth does not bring the warning back. */
+const HEADROOM_FACTOR = 1.1
+const MIB = 2 ** 20
+
+const found = findingsOf('memory')
+
+export function checkRenewals(views: readonly NodeView[]): readonly Finding[] {
+  return [...checkRoom(views), ...checkLosses(views)]
+}
+
+/** All nodes store the same data under the same limit, so they share one finding. A single node is never cut off. */
+function checkRoom(views: readonly NodeView[]): readonly Finding[] {
+  const inCluster = views.filter(({ members }) => members.length > 1)
+  const short = inCluster.flatMap(({ status: { name, memory } }) =>
+    memory !== undefined && lacksRoom(memory) ? [{ name, memory }] : [],
+  )
+  const [neediest] = short.toSorted((a, b) => neededBytesOf(b.memory) - neededBytesOf(a.memory))
+  if (neediest === undefined) return []
+  const { memory } = neediest
+  const { dataBytes = 0, expiringBytes = 0, limitBytes = 0 } = memory
+  const advisedMiB = Math.ceil((HEADROOM_FACTOR * neededBytesOf(memory)) / MIB)
+  const names = namesOrCount(short.map(({ name }) => name))
+  const usage = `the data takes ${size(dataBytes)} of ${size(limitBytes)}, and ${size(expiringBytes)} of it expires`
+  const what = `values are renewed with touch, but ${names} would lack the memory to keep them through a partition: ${usage}`
+  const advice = `a limit of ${advisedMiB} MiB is enough: raise memoryBytesMax or the container of every node below it, or renew with put; otherwise a node that is cut off can end these values on all nodes when it returns`
+  return [found('warn', what, advice)]
+}
+
+/** Older nodes do not report these figures. */
+function lacksRoom(memory: MemoryReport): boolean {
+  const { touchedEntries = 0, expiringBytes = 0, limitBytes = Number.POSITIVE_INFINITY } = memory
+  return touchedEntries > 0 && expiringBytes > 0 && neededBytesOf(memory) > limitBytes
+}
+
+function neededBytesOf({ dataBytes = 0, expiringBytes = 0 }: MemoryReport): number {
+  return EXPIRING_FACTOR * expiringBytes + LASTING_FACTOR * Math.max(0, dataBytes - expiringBytes)
+}
+
+/** Each node that held a value counts it, so the counts are not added. */
+function checkLosses(views: readonly NodeView[]): readonly Finding[] {
+  const lostAt = ({ status }: NodeView): number => status.counters.renewedValuesLost ?? 0
+  const affected = views.filter((view) => lostAt(view) > 0)
+  if (affected.length === 0) return []
+  const names = namesOrCount(affected.map(({ status }) => status.name))
+  const values = count(Math.max(...affected.map(lostAt)), 'renewed value')
+  const what = `${values} ended at ${names} since the start, after expiring or being deleted on a peer that had not seen the renewal`
+  const advice =
+    'the log names the peer and some keys; leave room for expired values in the memory limit, and keep forgetAfterMs longer than any partition'
+  return [found('warn', what, advice)]
+}

@@ -1,0 +1,222 @@
+/** The rule `ended` in `src/core/memory/README.md`. */
+
+import { describe, expect, it } from 'vitest'
+import { ENDED_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
+import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
+import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
+import { cluster, isolate, runAlone } from '../clusters.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import {
+  absentMember,
+  bringBack,
+  checkpointOf,
+  heldKeysOf,
+  KEEP_HEARTBEATS,
+  keysOf,
+  put,
+  restarted,
+  SLACK_HEARTBEATS,
+  TINY_BACKLOG,
+} from './short-memory.ts'
+
+const TTL_MS = 9_000
+/** After this many heartbeats a session has expired, and is older than `backlogKeepMs`. */
+const EXPIRED = 2 * KEEP_HEARTBEATS
+
+const cutsOf = ({ replica }: ReplicaBench): number[] => replica.membership.forgetting.endedCuts.times()
+const deployed = (node: ReplicaBench): ReplicaBench => restarted(node, checkpointOf(node))
+const isCutNote = (record: LogRecord): boolean => record.kind === 'memberNotes' && record.topic === 'endedCuts'
+
+/** `node` receives a heartbeat of `from`, and nothing else. */
+function hear(node: ReplicaBench, from: ReplicaBench): void {
+  node.receive(from, { kind: 'gossip', updates: [] })
+  node.sent = []
+}
+
+/** The hub has renewed `session`, which has expired on the shop. */
+function absentShop(replica: Partial<ReplicaOptions> = {}) {
+  const [hub, shop] = cluster(['hub', 'shop'] as const, { replica: { ...TINY_BACKLOG, ...replica } })
+  hub.write('session', 'signed in', TTL_MS)
+  runHeartbeats(2, hub, shop)
+  unlinkAll(hub, shop)
+  hub.write('session', undefined, 3_600_000)
+  runAlone(EXPIRED, hub, shop)
+  return { hub, shop }
+}
+
+function expectSessionAfterReturn(shop: ReplicaBench, ...others: readonly ReplicaBench[]): void {
+  const nodes = [shop, ...others]
+  const wallMs = Math.max(...nodes.map((node) => node.wallMs))
+  for (const node of nodes) node.advance(wallMs - node.wallMs)
+  linkAll(...nodes)
+  runHeartbeats(8, ...nodes)
+  for (const node of nodes) expect(node.read('session'), node.name).toBe('signed in')
+  for (const node of nodes) expect(cutsOf(node), node.name).toEqual([])
+}
+
+describe('a node that hears of a deploy before it has caught up', () => {
+  it('keeps the values that the previous run has renewed', () => {
+    const { hub, shop } = absentShop()
+    const next = deployed(hub)
+    hear(shop, next)
+    runAlone(EXPIRED, shop, next)
+    expectSessionAfterReturn(shop, next)
+  })
+
+  it('keeps them through more deploys than it has cuts', () => {
+    let { hub, shop } = absentShop()
+    for (let deploy = 0; deploy < 2 * ENDED_CUTS_MAX; deploy++) {
+      hub = deployed(hub)
+      hear(shop, hub)
+      runAlone(3, shop, hub)
+    }
+    expect(cutsOf(shop)).toHaveLength(ENDED_CUTS_MAX)
+    expectSessionAfterReturn(shop, hub)
+  })
+
+  it.each([
+    ['its log', ({ records }: ReplicaBench) => records],
+    ['a checkpoint', checkpointOf],
+    [
+      'a log in which an older version has noted no cuts',
+      ({ records }: ReplicaBench) => records.filter((one) => !isCutNote(one)),
+    ],
+  ])('keeps them after a restart from %s', (_, logOf) => {
+    const { hub, shop } = absentShop()
+    const next = deployed(hub)
+    hear(shop, next)
+    const again = restarted(shop, logOf(shop))
+    runAlone(EXPIRED, again, next)
+    expectSessionAfterReturn(again, next)
+  })
+
+  it.each(['log', 'checkpoint'])('keeps its own values for an idle hub after a restart from a %s', (source) => {
+    const [hub, shop] = cluster(['hub', 'shop'] as const, { replica: TINY_BACKLOG })
+    shop.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, hub, shop)
+    unlinkAll(hub, shop)
+    hub.write('session', undefined, 3_600_000)
+    runAlone(EXPIRED, hub, shop)
+    const next = deployed(hub)
+    hear(shop, next)
+    const again = restarted(shop, source === 'log' ? shop.records : checkpointOf(shop))
+    runAlone(EXPIRED, again, next)
+    expectSessionAfterReturn(again, next)
+  })
+
+  it('keeps them if it was restored under another name from a backup of the hub', () => {
+    const hub = ReplicaBench.ready('hub', { replica: TINY_BACKLOG })
+    hub.write('session', 'signed in', TTL_MS)
+    const log = checkpointOf(hub).filter(({ kind }) => kind !== 'origin')
+    hub.write('session', undefined, 3_600_000)
+    runAlone(EXPIRED, hub)
+    const next = deployed(hub)
+    const shop = ReplicaBench.ready('shop', { log, wallMs: hub.wallMs, replica: { ...TINY_BACKLOG, hasSeeds: true } })
+    runAlone(EXPIRED, shop, next)
+    hear(shop, next)
+    runAlone(EXPIRED, shop, next)
+    expectSessionAfterReturn(shop, next)
+  })
+
+  it('keeps them if it then forgets the new run in a minority', () => {
+    const { hub, shop } = absentShop({ forgetAfterMs: 24_000 })
+    const next = deployed(hub)
+    hear(shop, next)
+    runAlone(30, shop, next)
+    expect(shop.replica.members.size).toBe(0)
+    expect(heldKeysOf(shop)).toEqual(['session'])
+  })
+})
+
+describe('a shop with two nodes', () => {
+  it('keeps the values of a hub that was replaced under a new name, although its nodes agree with each other', () => {
+    const [hub, one, two] = cluster(['hub', 'one', 'two'] as const, { replica: TINY_BACKLOG })
+    hub.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, hub, one, two)
+    isolate(hub, one, two)
+    hub.write('session', undefined, 3_600_000)
+    runAlone(EXPIRED, hub)
+    runHeartbeats(EXPIRED, one, two)
+    const next = ReplicaBench.ready('new', { wallMs: hub.wallMs, replica: TINY_BACKLOG })
+    linkAll(hub, next)
+    runHeartbeats(3, hub, next)
+    unlinkAll(hub, next)
+    next.command({ kind: 'forget', name: 'hub' })
+    for (const node of [one, two]) node.receive(next, { kind: 'forgottenRuns', runs: [hub.origin] })
+    runHeartbeats(EXPIRED, one, two)
+    runAlone(EXPIRED, next)
+    expect(one.replica.heartbeat.viewHash).toBe(two.replica.heartbeat.viewHash)
+    expectSessionAfterReturn(one, two, next)
+  })
+
+  it('keeps the values that a node has copied from the other one, which lost the hub later', () => {
+    const [hub, one, two] = cluster(['hub', 'one', 'two'] as const, { replica: TINY_BACKLOG })
+    isolate(one, hub, two)
+    runHeartbeats(EXPIRED, hub, two)
+    hub.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, hub, two)
+    unlinkAll(hub, two)
+    hub.write('session', undefined, 3_600_000)
+    runAlone(EXPIRED, hub, two)
+    const next = deployed(hub)
+    hear(two, next)
+    bringBack(one, two)
+    runHeartbeats(EXPIRED, one, two)
+    runAlone(EXPIRED, next)
+    expectSessionAfterReturn(one, two, next)
+  })
+})
+
+describe('deploys beside a dead member', () => {
+  const DEPLOYS = 30
+
+  /** Each deploy leaves a value that is visible when the run ends. */
+  function heldAfterDeploys(replace: (old: ReplicaBench, stays: ReplicaBench, deploy: number) => ReplicaBench) {
+    let [stays, node] = absentMember()
+    for (const [deploy, key] of keysOf('session/', DEPLOYS).entries()) {
+      node.writeAll([put(key, 10, 4_000)])
+      runHeartbeats(1, stays, node)
+      node = replace(node, stays, deploy)
+      linkAll(stays, node)
+      runHeartbeats(4, stays, node)
+    }
+    runHeartbeats(KEEP_HEARTBEATS, stays, node)
+    return [stays, node]
+  }
+
+  function restart(old: ReplicaBench, stays: ReplicaBench): ReplicaBench {
+    unlinkAll(old, stays)
+    return deployed(old)
+  }
+
+  function rename(old: ReplicaBench, stays: ReplicaBench, deploy: number): ReplicaBench {
+    unlinkAll(old, stays)
+    stays.command({ kind: 'forget', name: old.name })
+    return ReplicaBench.ready(`pod${deploy}`, { wallMs: stays.wallMs, replica: { ...TINY_BACKLOG, hasSeeds: true } })
+  }
+
+  it.each([
+    ['restarts', restart],
+    ['new names', rename],
+  ])('leave neither cuts nor garbage with %s', (_, replace) => {
+    for (const node of heldAfterDeploys(replace)) {
+      expect(cutsOf(node), node.name).toEqual([])
+      expect(heldKeysOf(node), node.name).toEqual(['known'])
+    }
+  })
+})
+
+describe('a member that returns as a new run', () => {
+  it('gets no bytes of the expired values that are spared only for its previous run', () => {
+    const [a, b, c] = absentMember({}, [put('session', 1_000, TTL_MS)])
+    a.writeAll([put('session', 1_000, 100), put('brief', 1_000, 100)])
+    runHeartbeats(KEEP_HEARTBEATS + SLACK_HEARTBEATS, a, b)
+    const next = restarted(c, c.records, a.wallMs - c.wallMs)
+    linkAll(a, next)
+    const omitted: string[] = []
+    do omitted.push(...a.bodies('leanEntriesReply').flatMap((body) => body.omitted.map(({ key }) => key)))
+    while (deliverOnce(a, next))
+    deliverAll(a, next)
+    expect(omitted).toEqual(['session'])
+  })
+})
