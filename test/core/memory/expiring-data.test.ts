@@ -41,9 +41,9 @@ it('leaves out the cache', () => {
 
 it('leaves out the touches with which nodes align the expiry of a rate limit', () => {
   const [a, b] = cluster(['a', 'b'] as const)
-  a.change({ kind: 'add', key: 'calls', element: '', amount: 1, ttlMs: 60_000 })
-  b.change({ kind: 'add', key: 'calls', element: '', amount: 1, ttlMs: 90_000 })
-  for (let round = 0; round < 4; round++) runHeartbeats(1, a, b)
+  a.change({ kind: 'add', key: 'calls', element: '', by: 1, ttlMs: 60_000 })
+  b.change({ kind: 'add', key: 'calls', element: '', by: 1, ttlMs: 90_000 })
+  runHeartbeats(4, a, b)
   expect(a.replica.store.touchedCount).toBeGreaterThan(0)
   expect(a.replica.memory.report.touchedEntries).toBe(0)
 })
