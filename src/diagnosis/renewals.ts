@@ -6,11 +6,13 @@ import type { NodeView } from './node-inspection.ts'
 import { count, namesOrCount, size } from './words.ts'
 
 /**
- * The sizing rule of `docs/memory.md`. A node that is cut off keeps its expired values beside their successors, and then
- * receives the renewed ones. Other data must leave room for the default budget of the backlog.
+ * The sizing rule of `docs/memory.md`. A node that is cut off keeps its expired values beside their successors. A third
+ * copy is the room for recent garbage and for catching up. Other data must leave room for the default budget of the backlog.
  */
-const EXPIRING_FACTOR = 3
+const KEPT_COPIES = 2
 const LASTING_FACTOR = 1.4
+/** Short lifetimes need more than the third copy. Garbage stays some seconds longer than `backlogKeepMs`. */
+const TURNOVER_FACTOR = 1.5
 /** The advised limit has this much to spare, so that slight growth does not bring the warning back. */
 const HEADROOM_FACTOR = 1.1
 const MIB = 2 ** 20
@@ -18,7 +20,8 @@ const MIB = 2 ** 20
 const found = findingsOf('memory')
 
 export function checkRenewals(views: readonly NodeView[]): readonly Finding[] {
-  return [...checkRoom(views), ...checkLosses(views)]
+  const reporting = views.filter(({ status }) => status.memory !== undefined)
+  return [...checkRoom(reporting), ...checkLosses(reporting)]
 }
 
 /** All nodes store the same data under the same limit, so they share one finding. A single node is never cut off. */
@@ -45,8 +48,9 @@ function lacksRoom(memory: MemoryReport): boolean {
   return touchedEntries > 0 && expiringBytes > 0 && neededBytesOf(memory) > limitBytes
 }
 
-function neededBytesOf({ dataBytes = 0, expiringBytes = 0 }: MemoryReport): number {
-  return EXPIRING_FACTOR * expiringBytes + LASTING_FACTOR * Math.max(0, dataBytes - expiringBytes)
+function neededBytesOf({ dataBytes = 0, expiringBytes = 0, turnoverBytes = 0 }: MemoryReport): number {
+  const roomBytes = Math.max(expiringBytes, TURNOVER_FACTOR * turnoverBytes)
+  return KEPT_COPIES * expiringBytes + roomBytes + LASTING_FACTOR * Math.max(0, dataBytes - expiringBytes)
 }
 
 /** Each node that held a value counts it, so the counts are not added. */

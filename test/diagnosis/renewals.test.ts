@@ -22,6 +22,7 @@ describe('the room for renewed values', () => {
 
   it.each([
     ['sessions', SESSIONS],
+    ['short lifetimes', { ...SESSIONS, dataBytes: 30 * MIB, expiringBytes: 30 * MIB, turnoverBytes: 30 * MIB }],
     ['a few sessions beside lasting data', { ...SESSIONS, dataBytes: 75 * MIB, expiringBytes: MIB }],
   ])('is enough with the advised limit for %s', (_, memory) => {
     const [finding] = checkRenewals([node('a', memory)])
@@ -48,7 +49,7 @@ describe('the room for renewed values', () => {
 })
 
 it('reports lost renewals once, although each node has counted them', () => {
-  const nodes = [node('a', undefined, { renewedValuesLost: 500 }), node('b', undefined, { renewedValuesLost: 500 })]
+  const nodes = [node('a', {}, { renewedValuesLost: 500 }), node('b', {}, { renewedValuesLost: 500 })]
   expect(checkRenewals([...nodes, node('c', undefined)])).toMatchObject([
     { verdict: 'warn', what: expect.stringMatching(/^500 renewed values ended at a and b /) },
   ])

@@ -7,7 +7,6 @@ import { expect, it } from 'vitest'
 import { REAL_LIMITS } from '../../sim/cluster/sim-limits.ts'
 import type { Step } from '../../sim/plan/plan.ts'
 import { runProgram, type Workload } from '../../sim/program/run-program.ts'
-import { windDown } from '../../sim/program/wind-down.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 
 type Cluster = Parameters<Workload>[0]
@@ -70,7 +69,8 @@ async function expectStaysGone(story: (stage: Stage) => Promise<void>, setting: 
     const found = await Promise.all(cluster.nodes.map((node) => at(node).has(ENDED)))
     holders = cluster.nodes.filter((_, index) => found[index])
   }
-  const { result } = await runProgram(plan, workload, {}, { ...REAL_LIMITS, ...limits }, windDown)
+  const user = { isRehearsal: false, verdicts: undefined }
+  const { result } = await runProgram(plan, workload, {}, { ...REAL_LIMITS, ...limits }, user)
   expect(result.violation?.message).toBeUndefined()
   expect(holders).toEqual([])
 }

@@ -56,6 +56,7 @@ const TITLES: readonly (readonly [Finding['check'], RegExp, string])[] = [
   ['memory', /^memory is nearly full|heap limit/, 'Memory is nearly full'],
   ['memory', /^the backlog/, 'Deleted entries are piling up'],
   ['memory', /out of sync/, 'A node is out of sync'],
+  ['memory', /renewed values? ended/, 'Renewed values were lost'],
   ['memory', /^/, 'The memory settings need attention'],
 ]
 

@@ -105,6 +105,7 @@ describe('the rule `missed`', () => {
     a.write('session', 'signed in', 2_500)
     runHeartbeats(1, a, b)
     cut(a, b)
+    a.write('session', undefined, 600_000)
     runApart(7, [a], [b])
     b.receive(restarted(a, a.records), { kind: 'gossip', updates: [] })
     runApart(FORGOTTEN, [b])

@@ -21,6 +21,13 @@ it('measures the values with an expiry as the limit counts them', () => {
   expect((node.replica.memory.report.expiringBytes ?? 0) / usedBytes).toBeCloseTo(1, 1)
 })
 
+it('estimates the garbage of `backlogKeepMs` from the lifetimes', () => {
+  const node = ReplicaBench.ready('a', { replica: { backlogKeepMs: 30_000 } })
+  node.writeAll([put('session', 500, 10_000)])
+  const { expiringBytes = 0, turnoverBytes } = node.replica.memory.report
+  expect(turnoverBytes).toBe(3 * expiringBytes)
+})
+
 it('counts the touched values, also after a restart', () => {
   const node = withSessions()
   for (const one of [node, restarted(node, node.records), restarted(node, checkpointOf(node))])
@@ -32,7 +39,7 @@ it('counts nothing that has expired, was deleted or was overwritten', () => {
   node.write('session/0000')
   node.write('session/0001', 'lasting')
   runAlone(6, node)
-  expect(node.replica.memory.report).toMatchObject({ expiringBytes: 0, touchedEntries: 0 })
+  expect(node.replica.memory.report).toMatchObject({ expiringBytes: 0, turnoverBytes: 0, touchedEntries: 0 })
 })
 
 it('leaves out the cache', () => {

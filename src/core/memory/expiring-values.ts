@@ -1,26 +1,35 @@
 /**
  * Measures the values outside the cache that expire, and counts those that were touched. During a partition the rule
- * `spare` keeps one more copy of them, so `hearsay doctor` needs both figures to tell whether the limit has room for it.
+ * `spare` keeps one more copy of them, so `hearsay doctor` needs these figures to tell whether the limit has room for it.
  */
 
 import { isHiddenKey, isShardKey } from '../model/hidden-key.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import type { ReplicaOptions } from '../protocol/options.ts'
 import { isEvictableRow } from '../store/collection-queues.ts'
 import type { RowObserver, RowState } from '../store/row-observer.ts'
 import type { Store } from '../store/store.ts'
 import { RowSet } from '../store/table/row-set.ts'
 import { livingBytesAt } from './eviction-order.ts'
 
-export class ExpiringData implements RowObserver {
+/** A shorter lifetime is a way to end a value, and says nothing about the rate at which values are created. */
+const LIFETIME_MS_MIN = 1_000
+
+type Options = Pick<ReplicaOptions, 'evictPrefixes' | 'backlogKeepMs'>
+
+export class ExpiringValues implements RowObserver {
   /** The memory of the visible entries with an expiry. Read-only for other classes. */
   bytes = 0
+  /** The garbage of `backlogKeepMs`, if each of them is replaced when it expires. Read-only for other classes. */
+  turnoverBytes = 0
   readonly #store: Store
-  readonly #evictPrefixes: readonly string[]
+  readonly #options: Options
   readonly #expiringRows = new RowSet()
   readonly #touchedRows = new RowSet()
 
-  constructor(store: Store, evictPrefixes: readonly string[]) {
+  constructor(store: Store, options: Options) {
     this.#store = store
-    this.#evictPrefixes = evictPrefixes
+    this.#options = options
     store.observe(this)
   }
 
@@ -31,7 +40,7 @@ export class ExpiringData implements RowObserver {
 
   rowWillChange(row: number): void {
     this.#touchedRows.delete(row)
-    if (this.#expiringRows.delete(row)) this.bytes -= livingBytesAt(this.#store, row)
+    if (this.#expiringRows.delete(row)) this.#count(row, -1)
   }
 
   rowChanged(row: number, _was: RowState, is: RowState): void {
@@ -39,11 +48,19 @@ export class ExpiringData implements RowObserver {
     const { records } = this.#store
     const expires = records.expiryAt(row) !== Number.POSITIVE_INFINITY
     const isTouched = this.#isTouched(row)
-    if ((!expires && !isTouched) || isEvictableRow(this.#evictPrefixes, records, row)) return
+    if ((!expires && !isTouched) || isEvictableRow(this.#options.evictPrefixes, records, row)) return
     if (isTouched) this.#touchedRows.add(row)
     if (!expires) return
     this.#expiringRows.add(row)
-    this.bytes += livingBytesAt(this.#store, row)
+    this.#count(row, 1)
+  }
+
+  #count(row: number, sign: 1 | -1): void {
+    const { records } = this.#store
+    const bytes = livingBytesAt(this.#store, row)
+    const lifetimeMs = Math.max(LIFETIME_MS_MIN, records.expiryAt(row) - unixMsFromHlc(records.timeAt(row)))
+    this.bytes += sign * bytes
+    this.turnoverBytes += sign * Math.round((bytes * this.#options.backlogKeepMs) / lifetimeMs)
   }
 
   /** Nodes themselves touch the shards of a counter, to align the expiries that concurrent increments have set. */
