@@ -4,15 +4,18 @@
  */
 
 import type { Version } from '../../src/core/model/entry.ts'
-import type { OriginId } from '../../src/core/model/origin.ts'
-import { VersionVector } from '../../src/core/model/version-vector.ts'
+import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
+import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
+import { type VectorEntries, VersionVector } from '../../src/core/model/version-vector.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 
-/** The end of a run, as one node has logged it. */
+/** A shorter silence, in HLC units, can be a delay of the log. */
+const SILENCE_MIN = 8_000 * HLC_PER_MS
+
+/** The end of a run, as one node has logged it, or the end of a silence in which runs may have come and gone. */
 export interface RunEnd {
-  readonly run: OriginId
-  /** The node had the writes of the run up to this time. */
+  /** The node had the writes of the run, or of the silent member, up to this time. */
   readonly cut: number
   /** The runs that were still members. */
   readonly survivors: ReadonlySet<OriginId>
@@ -43,7 +46,17 @@ export class EndedRuns {
     const obtainable = new VersionVector()
     for (const [name, current] of members)
       if (name !== node && claims.get(current) >= cut) obtainable.union(this.#claimsOf(name).toEntries())
-    this.#ends.set(node, [...this.of(node), { run, cut, survivors: new Set(members.values()), obtainable }])
+    this.#ends.set(node, [...this.of(node), { cut, survivors: new Set(members.values()), obtainable }])
+  }
+
+  /** Call it before `logged`, with the times up to which heartbeats have shown that members wrote nothing. */
+  heard(node: string, closed: VectorEntries, members: ReadonlyMap<string, OriginId>): void {
+    for (const [run, time] of closed) {
+      const cut = this.#claimsOf(node).get(run)
+      if (nameOf(run) === node || time - cut < SILENCE_MIN) continue
+      const obtainable = new VersionVector(this.#claimsOf(nameOf(run)).toEntries())
+      this.#ends.set(node, [...this.of(node), { cut, survivors: new Set(members.values()), obtainable }])
+    }
   }
 
   /** After recovery the log of a node holds only these records. */

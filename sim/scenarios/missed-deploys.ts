@@ -13,6 +13,7 @@ import { planWith, type StoryFamily } from './scenario.ts'
 
 const CUT_MS = 8_000
 const DEPLOYS_MS = [11_000, 16_000, 21_000] as const
+const VISIT_ENDS_MS = 21_000
 const BACK_MS = 25_000
 /** The time for which the catch-up is hindered. */
 const CATCH_UP_MS = 18_000
@@ -37,11 +38,13 @@ export const missedDeploys: StoryFamily = {
     const hubs = nodeNames(hubCount)
     const shop = nodeNames(nodes).slice(hubCount)
     const renewer = `c${hubCount}`
-    const deployed = drawDeploys(rng, { hubs, shop }, renewer)
+    const isVisit = rng() < 0.2
+    const deployed = isVisit ? visitOf(`n${nodes + 1}`, renewer) : drawDeploys(rng, { hubs, shop }, renewer)
+    const untilMs = isVisit ? VISIT_ENDS_MS - 1_000 : BACK_MS
     const allHubs = [...hubs, ...deployed.flatMap((step) => (step.kind === 'join' ? [step.name] : []))]
     const steps: Step[] = [
       { kind: 'move', atMs: CUT_MS / 4, client: renewer, node: `n${hubCount}` },
-      ...drawRenewals(rng, { authors: clientNames(nodes), renewers: [renewer], cutMs: CUT_MS, untilMs: BACK_MS }),
+      ...drawRenewals(rng, { authors: clientNames(nodes), renewers: [renewer], cutMs: CUT_MS, untilMs }),
       ...bulkOf(renewer),
       ...deployed,
       ...drawAbsence(rng, { hubs: allHubs, shop }),
@@ -53,8 +56,17 @@ export const missedDeploys: StoryFamily = {
 
 function bulkOf(client: string): Step[] {
   return Array.from({ length: BULK_VALUES }, (_, at) => {
-    return { kind: 'put', atMs: CUT_MS + 500 + 20 * at, client, key: `bulk/${at}`, value: `${at}`.padEnd(1_000, '.') }
+    return { kind: 'put', atMs: CUT_MS + 1_500 + 20 * at, client, key: `bulk/${at}`, value: `${at}`.padEnd(1_000, '.') }
   })
+}
+
+/** A pod that the shop never meets makes all writes, and leaves again. The hubs stay idle. */
+function visitOf(pod: string, client: string): Step[] {
+  return [
+    { kind: 'join', atMs: CUT_MS + 50, forMs: 0, name: pod },
+    { kind: 'move', atMs: CUT_MS + 1_300, client, node: pod },
+    { kind: 'remove', atMs: VISIT_ENDS_MS, forMs: 0, node: pod, how: 'leave' },
+  ]
 }
 
 /** One to three deploys. The first hub is the seed through which the shop returns, so it keeps its name. */

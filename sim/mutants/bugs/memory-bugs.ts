@@ -322,6 +322,16 @@ const BUGS: readonly Mutant[] = [
     replace: 'agreeing.length === 0',
   },
   {
+    id: 'unmet-run-not-awaited',
+    rule: 'ended',
+    checker: 'I7',
+    text: 'A returning node stops sparing values when it hears an idle hub, although a pod has come and gone meanwhile.',
+    scenario: 'missed-deploys',
+    file: ENDED,
+    find: 'silence > slack',
+    replace: 'false',
+  },
+  {
     id: 'ended-cut-kept',
     rule: 'ended',
     checker: 'I34',

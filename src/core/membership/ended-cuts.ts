@@ -7,6 +7,7 @@
 import { aheadByOf, nameOf, type OriginId } from '../model/origin.ts'
 import type { VectorEntries, VersionVector } from '../model/version-vector.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
+import type { Heartbeat } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
@@ -66,6 +67,17 @@ export class EndedCuts {
   noteDeparture(member: Member): void {
     this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : newCut(cut.time, cut.node)))
     this.noteEnd(member.heartbeat.origin)
+  }
+
+  /**
+   * Call it before a member's heartbeat advances the version vector. While the member was not heard, runs may have begun
+   * and ended of which this node knows nothing, and only the differing view shows that.
+   */
+  noteHeartbeat({ origin, closedTime, viewHash }: Heartbeat, former: Heartbeat): void {
+    const { versionVector, effects, slack } = this.#parts
+    const silence = closedTime - Math.max(former.closedTime, versionVector.get(origin))
+    if (silence > slack && viewHash !== effects.heartbeat.viewHash)
+      this.#add(newCut(versionVector.get(origin), nameOf(origin)))
   }
 
   /**

@@ -27,8 +27,10 @@ const cutsOf = ({ replica }: ReplicaBench): number[] => replica.membership.forge
 const deployed = (node: ReplicaBench): ReplicaBench => restarted(node, checkpointOf(node))
 const isCutNote = (record: LogRecord): boolean => record.kind === 'memberNotes' && record.topic === 'endedCuts'
 
-/** `node` receives a heartbeat of `from`, and nothing else. */
+/** The two exchange heartbeats, and nothing else. That of `from` then no longer shows that it lacks writes of `node`. */
 function hear(node: ReplicaBench, from: ReplicaBench): void {
+  from.receive(node, { kind: 'gossip', updates: [] })
+  runAlone(2, node, from)
   node.receive(from, { kind: 'gossip', updates: [] })
   node.sent = []
 }
@@ -116,6 +118,25 @@ describe('a node that hears of a deploy before it has caught up', () => {
     hear(shop, next)
     runAlone(EXPIRED, shop, next)
     expectSessionAfterReturn(shop, next)
+  })
+
+  it('keeps the values of a pod that has come and gone, although the hub itself has written nothing', () => {
+    const [hub, shop] = cluster(['hub', 'shop'] as const, { replica: TINY_BACKLOG })
+    hub.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, hub, shop)
+    unlinkAll(hub, shop)
+    const pod = ReplicaBench.ready('pod', { wallMs: hub.wallMs, replica: TINY_BACKLOG })
+    linkAll(hub, pod)
+    runHeartbeats(2, hub, pod)
+    pod.write('session', undefined, 3_600_000)
+    runHeartbeats(EXPIRED - 2, hub, pod)
+    unlinkAll(hub, pod)
+    hub.command({ kind: 'forget', name: 'pod' })
+    runAlone(2, hub)
+    runAlone(EXPIRED + 2, shop)
+    hear(shop, hub)
+    runAlone(EXPIRED, shop, hub)
+    expectSessionAfterReturn(shop, hub)
   })
 
   it('keeps them if it then forgets the new run in a minority', () => {
