@@ -58,7 +58,7 @@ export class EndedCuts {
     return this.#cuts.length === 0 ? [] : [this.#record]
   }
 
-  /** Call it before the end of the run is logged, and before the version vector reverts to its last write. */
+  /** Call it before the end of the run is logged, and before its time in the version vector reverts to its last write. */
   noteEnd(run: OriginId): void {
     this.#add(newCut(this.#parts.versionVector.get(run), nameOf(run)))
   }

@@ -163,6 +163,8 @@ describe('a shop with two nodes', () => {
     runHeartbeats(3, hub, next)
     unlinkAll(hub, next)
     next.command({ kind: 'forget', name: 'hub' })
+    for (const node of [one, two]) next.receive(node, { kind: 'gossip', updates: [] })
+    runAlone(2, next)
     for (const node of [one, two]) node.receive(next, { kind: 'forgottenRuns', runs: [hub.origin] })
     runHeartbeats(EXPIRED, one, two)
     runAlone(EXPIRED, next)
