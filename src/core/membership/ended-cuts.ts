@@ -58,15 +58,13 @@ export class EndedCuts {
     return this.#cuts.length === 0 ? [] : [this.#record]
   }
 
-  /** Call it before the end of the run is logged, and before its time in the version vector reverts to its last write. */
-  noteEnd(run: OriginId): void {
-    this.#add(newCut(this.#parts.versionVector.get(run), nameOf(run)))
-  }
-
-  /** As `noteEnd` for a member that is forgotten. It may have passed writes to members that have confirmed a cut. */
-  noteDeparture(member: Member): void {
+  /**
+   * Call it before the end of the member's run is logged, and before its time in the version vector reverts to its last
+   * write. The run may have passed writes to members that have confirmed a cut, and a successor may have lost them.
+   */
+  noteEnd(member: Member, run: OriginId): void {
     this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : newCut(cut.time, cut.node)))
-    this.noteEnd(member.heartbeat.origin)
+    this.#add(newCut(this.#parts.versionVector.get(run), member.name))
   }
 
   /**
