@@ -7,6 +7,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { isEvictable } from '../model/cache-keys.ts'
 import { type Entry, type Version, valueVersionOf } from '../model/entry.ts'
 import { isHiddenKey, shownKeyOf } from '../model/hidden-key.ts'
+import { birthOf, nameOf } from '../model/origin.ts'
 import type { VectorView } from '../model/version-vector.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import { RowSet } from '../store/table/row-set.ts'
@@ -53,7 +54,10 @@ export class LostRenewals {
     this.#remoteCovers = remoteCovers
     for (const [origin, time] of remote.versionVector) {
       const seenUpTo = seen.get(origin)
-      if (seenUpTo < Math.min(time, remote.floor)) this.#unseenFrom = Math.min(this.#unseenFrom ?? seenUpTo, seenUpTo)
+      if (seenUpTo >= Math.min(time, remote.floor)) continue
+      // A run of which this node has nothing may have begun long after the two lost contact.
+      const restarted = seenUpTo === birthOf(origin) ? context.membership.members.get(nameOf(origin)) : undefined
+      this.#unseenFrom = Math.min(this.#unseenFrom ?? seenUpTo, seenUpTo, restarted?.previousRunCut ?? seenUpTo)
     }
   }
 

@@ -4,8 +4,16 @@ import { describe, expect, it, vi } from 'vitest'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { LOST_RENEWALS_TEXT } from '../../../src/core/reconcile/lost-renewals.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
-import { bringBack, heldKeysOf, keysOf, put } from '../memory/short-memory.ts'
-import { deliverAll, deliverOnce, endExchanges, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { bringBack, checkpointOf, heldKeysOf, keysOf, put, restarted, TINY_BACKLOG } from '../memory/short-memory.ts'
+import {
+  deliverAll,
+  deliverOnce,
+  endExchanges,
+  linkAll,
+  type ReplicaBench,
+  runHeartbeats,
+  unlinkAll,
+} from '../replica-bench.ts'
 
 const SESSIONS = keysOf('session/', 8)
 
@@ -102,14 +110,47 @@ describe('a returning node that has dropped renewed values', () => {
   })
 })
 
-it('does not report the logouts that a returning node has missed', () => {
-  const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+it.each([1, 2])('reports the values that were renewed before the peer restarted %d times and dropped them', (times) => {
+  let [hub, shop] = cluster(['hub', 'shop'] as const, { replica: TINY_BACKLOG })
+  hub.writeAll(SESSIONS.map((key) => put(key, 1_000, 6_000)))
+  runHeartbeats(2, hub, shop)
+  isolate(shop, hub)
+  runAlone(1, hub, shop)
+  for (const key of SESSIONS) hub.write(key, undefined, 600_000)
+  for (let restart = 0; restart < times; restart++) {
+    runAlone(2, hub, shop)
+    shop = restarted(shop, checkpointOf(shop))
+    shop.write('order', `${restart}`)
+    runAlone(1, hub, shop)
+    hub.receive(shop, { kind: 'gossip', updates: [] })
+  }
+  shop.step({ kind: 'setMemoryLimit', bytes: 7_000 })
+  runAlone(20, hub, shop)
+  shop.step({ kind: 'setMemoryLimit', bytes: 0 })
+  expect(heldKeysOf(shop)).toEqual(['order'])
+  bringBack(shop, hub)
+  runHeartbeats(20, hub, shop)
+  expect(heldKeysOf(hub)).toEqual(['order'])
+  expect(lostAt(hub)).toBe(SESSIONS.length)
+})
+
+it.each([
+  ['', false],
+  [' after a deploy', true],
+])('does not report the logouts that a returning node has missed%s', (_, isDeployed) => {
+  let [a, b, c] = cluster(['a', 'b', 'c'] as const)
   a.writeAll(SESSIONS.map((key) => put(key, 100, 600_000)))
   for (const key of SESSIONS) c.write(key, undefined, 600_000)
   runHeartbeats(2, a, b, c)
   for (const key of SESSIONS) c.write(key, undefined, 700_000)
   runHeartbeats(2, a, b, c)
   isolate(c, a, b)
+  if (isDeployed) {
+    unlinkAll(a, b)
+    a = restarted(a, a.records)
+    linkAll(a, b)
+    runHeartbeats(4, a, b)
+  }
   for (const key of SESSIONS) a.write(key)
   a.command({ kind: 'forget', name: 'c' })
   runHeartbeats(8, a, b)
