@@ -1,6 +1,6 @@
 /** Judges the counters of a sweep: what its runs did not reach, and which exemptions of checkers have grown. */
 
-import { FAULT_FAMILIES } from '../../sim/faults/index.ts'
+import { FAULT_FAMILIES, PROCESS_KINDS } from '../../sim/faults/index.ts'
 import type { Exemption } from '../../sim/oracle/exemptions.ts'
 import { FEATURES, featureCounter } from '../../sim/plan/features.ts'
 import type { SoakTally } from '../../sim/soak/soak-tally.ts'
@@ -62,6 +62,7 @@ export function wrongKeys({ counts }: Pick<Counted, 'counts'>): string[] {
 
 export function missedFaults({ counts }: Counted): string[] {
   return FAULT_FAMILIES.map(({ kind }) => kind)
+    .filter((kind) => !PROCESS_KINDS.includes(kind))
     .filter((kind) => !FATAL_FAULTS.includes(kind) && counts[`strikes of ${kind}`] === undefined)
     .map((kind) => `no run had the fault ${kind}`)
 }

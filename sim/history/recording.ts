@@ -12,6 +12,8 @@ export interface Recording {
   /** Names in the order of the lanes: nodes first, then clients. */
   readonly nodes: readonly string[]
   readonly clients: readonly string[]
+  /** What a user's program has connected and started. The clients of a process share its lane. */
+  readonly program?: { readonly clients: readonly string[]; readonly processes: readonly RecordedProcess[] }
   /** The time at which faults and client operations ended. */
   readonly calmMs: number
   /** The time at which the simulator began to make calls of its own; undefined if the run failed or skipped them. */
@@ -26,6 +28,22 @@ export interface Recording {
   readonly isolations: readonly Isolation[]
   readonly divergences: readonly Divergence[]
   readonly lostUpdates: readonly RecordedLoss[]
+  readonly vanishedWrites?: readonly VanishedWrite[]
+}
+
+export interface RecordedProcess {
+  readonly name: string
+  /** Those of all its runs. */
+  readonly clients: readonly string[]
+}
+
+/** An acknowledged write that no node has at the end. */
+export interface VanishedWrite {
+  /** The time of the acknowledgement. */
+  readonly atMs: number
+  readonly node: string
+  readonly version: string
+  readonly keys: readonly string[]
 }
 
 /** A period in which a running node was cut off from the largest part of the cluster. */
@@ -97,12 +115,14 @@ export type RecordedEvent =
       readonly nodes: readonly string[]
       /** The calls of a program that were under way while it lasted, in words. Missing in a run without such calls. */
       readonly met?: string
+      /** The process of a program that it strikes. */
+      readonly process?: string
     }
   /** A client wrote this entry at `node`. */
   | RecordedChange<'write'>
   /** `node` received this entry from another node, and readers of `node` now see it. */
   | RecordedChange<'shown'>
-  /** A client call. `endedMs` is undefined if it never completed. */
+  /** A client call, or an event that a program has received from a stream. `endedMs` is undefined if it never completed. */
   | {
       readonly kind: 'call'
       readonly atMs: number
@@ -110,15 +130,40 @@ export type RecordedEvent =
       readonly client: string
       readonly node: string
       readonly words: string
-      readonly outcome: 'ok' | 'failed' | 'maybe'
+      /** An `open` call had no result when its process or the run ended. */
+      readonly outcome: 'ok' | 'failed' | 'maybe' | 'open' | 'received'
       readonly keys: readonly string[]
+      readonly process?: string | undefined
+      /** For the call of a program: short forms of its other arguments, and of its result or error. */
+      readonly given?: string | undefined
+      readonly result?: string | undefined
+      readonly error?: string | undefined
+    }
+  /** A lease from its grant to its end, an open watch, mirror or subscription, or one run of a process. */
+  | {
+      readonly kind: 'span'
+      readonly of: 'lease' | 'stream' | 'run'
+      readonly atMs: number
+      readonly untilMs: number
+      /** Empty for a run. */
+      readonly client: string
+      readonly process: string | undefined
+      readonly words: string
+      /** How it ended, unless it lasted until the end of the run. */
+      readonly end?: string | undefined
     }
   /** The process of `node` changed its state: `up` when it serves, `down` after a crash. */
   | { readonly kind: 'process'; readonly atMs: number; readonly node: string; readonly state: ProcessState }
   /** The state of a node, recorded about once a second and at the end. */
   | { readonly kind: 'state'; readonly atMs: number; readonly node: string; readonly state: RecordedState }
-  /** A log line of `node`; without `node` it is a line of the simulator. */
-  | { readonly kind: 'note'; readonly atMs: number; readonly node: string | undefined; readonly text: string }
+  /** A log line of `node`; without `node` it is a line of the simulator, or a `remark` that a program has passed to `say`. */
+  | {
+      readonly kind: 'note'
+      readonly atMs: number
+      readonly node: string | undefined
+      readonly text: string
+      readonly remark?: string
+    }
 
 interface RecordedChange<Kind> {
   readonly kind: Kind

@@ -6,11 +6,12 @@
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Cast, FaultFamily } from '../faults/family/fault-family.ts'
-import { type Fault, familyOf } from '../faults/index.ts'
+import { type Fault, familyOf, PROCESS_KINDS } from '../faults/index.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import type { Plan } from '../plan/plan.ts'
 import { nodeNames } from '../plan/swarm.ts'
 import { World } from '../time/world.ts'
+import type { Spell } from './course.ts'
 import type { ProgramCall } from './program-calls.ts'
 
 /** More faults at once would only stop a short program until they end. */
@@ -20,27 +21,70 @@ const STRIKES_MAX = 3
 const SINGLE_KIND_SHARE = 0.4
 /** A fault needs some time before the end of the plan, at which all faults end. */
 const LAST_MS = 100
+/** Among many kinds, those of processes would rarely be picked. So this share of the seeds begins with one of them. */
+const PROCESS_FIRST_SHARE = 0.5
+/** Shorter than the delay of any frame. */
+const INSTANT_MS = 0.001
 
-/** Returns no faults if the program has made no call in time. */
-export function aimFaults(plan: Plan, kinds: readonly string[], calls: readonly ProgramCall[]): Fault[] {
-  const groups = similarCalls(calls.filter(({ sentMs }) => sentMs < plan.lengthMs - LAST_MS))
-  if (groups.length === 0) return []
+/** A call or a sleep of a process, or its whole run. */
+interface Activity {
+  readonly process: string
+  readonly verb: string
+  readonly beganMs: number
+  readonly endedMs: number | undefined
+}
+
+/** Returns no faults if the program has made no call and started no process in time. */
+export function aimFaults(
+  plan: Plan,
+  kinds: readonly string[],
+  calls: readonly ProgramCall[],
+  spells: readonly Spell[] = [],
+): Fault[] {
+  const lastMs = plan.lengthMs - LAST_MS
+  const timely = calls.filter(({ sentMs }) => sentMs < lastMs)
+  const groups = grouped(timely, ({ node, verb }) => `${node} ${verb}`)
+  const activities = [...timely.flatMap(activityOf), ...spells.filter(({ beganMs }) => beganMs < lastMs)]
+  const ofProcesses = grouped(activities, ({ process, verb }) => `${verb} of ${process}`)
+  const hasTarget = (kind: string): boolean => (PROCESS_KINDS.includes(kind) ? ofProcesses : groups).length > 0
   const rng = new World(plan.seed).rng('aimed faults')
   const faults: Fault[] = []
   const kindCount = rng() < SINGLE_KIND_SHARE ? 1 : KINDS_MAX
-  for (const kind of shuffled(rng, [...new Set(kinds)]).slice(0, kindCount)) {
+  for (const kind of inRandomOrder(rng, [...new Set(kinds)].filter(hasTarget)).slice(0, kindCount)) {
     const strikes = Math.min(familyOf(kind).strikesMax ?? STRIKES_MAX, 1 + Math.floor(rng() * STRIKES_MAX))
-    for (let strike = 0; strike < strikes; strike++)
-      faults.push(faultAt(anyOf(rng, anyOf(rng, groups)), kind, plan, rng))
+    for (let strike = 0; strike < strikes; strike++) {
+      if (PROCESS_KINDS.includes(kind)) faults.push(faultDuring(anyOf(rng, anyOf(rng, ofProcesses)), kind, plan, rng))
+      else faults.push(faultAt(anyOf(rng, anyOf(rng, groups)), kind, plan, rng))
+    }
   }
   return faults
 }
 
+function inRandomOrder(rng: Rng, kinds: readonly string[]): readonly string[] {
+  const order = shuffled(rng, kinds)
+  const first = order.find((kind) => PROCESS_KINDS.includes(kind))
+  const isRare = first !== undefined && kinds.length > 2 * KINDS_MAX
+  return isRare && rng() < PROCESS_FIRST_SHARE ? [...new Set([first, ...order])] : order
+}
+
+function activityOf({ process, verb, sentMs, endedMs }: ProgramCall): Activity[] {
+  return process === undefined ? [] : [{ process, verb, beganMs: sentMs, endedMs }]
+}
+
 /** Each group is as likely a target as any other, so that a loop that polls does not draw the faults away from one write. */
-function similarCalls(calls: readonly ProgramCall[]): readonly (readonly ProgramCall[])[] {
-  const groups = new Map<string, ProgramCall[]>()
-  for (const call of calls) getOrInsert(groups, `${call.node} ${call.verb}`, () => []).push(call)
+function grouped<Target>(targets: readonly Target[], groupOf: (target: Target) => string): readonly Target[][] {
+  const groups = new Map<string, Target[]>()
+  for (const target of targets) getOrInsert(groups, groupOf(target), () => []).push(target)
   return [...groups.values()]
+}
+
+/** Strikes before the request of a call reaches its node, just before its answer arrives, or at any time between. */
+function faultDuring({ process, beganMs, endedMs }: Activity, kind: string, plan: Plan, rng: Rng): Fault {
+  const firstMs = beganMs + INSTANT_MS
+  const lastMs = Math.max(firstMs, Math.min(endedMs ?? plan.lengthMs, plan.lengthMs - LAST_MS) - INSTANT_MS)
+  const atMs = anyOf(rng, [firstMs, lastMs, between(rng, firstMs, lastMs)])
+  const drawn = familyOf(kind).draw(rng, { names: [], fsync: plan.fsync, processes: [process] })
+  return { kind, atMs, ...drawn, forMs: Math.min(drawn.forMs, Math.floor(plan.lengthMs - atMs)) } as Fault
 }
 
 /** A fault of one node strikes the node of the call before its answer. Any other begins as the request is sent. */

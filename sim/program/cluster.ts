@@ -46,6 +46,9 @@ export interface Cluster {
   heal(): void
   /**
    * Kills the process of a node; its disk stays. The node is down until you call `start`, or until the program ends.
+   *
+   * This call, `start`, `pause` and `resume` also accept the name of a process of `runProcess`. That stays down or paused
+   * until you call `start` or `resume`. They have no effect on a process that has ended.
    */
   crash(node: string): void
   /** Starts a node that is down. */
@@ -54,9 +57,12 @@ export interface Cluster {
   pause(node: string): void
   /** Resumes a paused node; its process continues where it stopped. */
   resume(node: string): void
-  /** Adds a line to the trace. */
+  /** Adds a line to the trace and the report, for example about an effect on the outside world. */
   say(text: string): void
 }
 
 /** What `simulate` passes to a workload: a `Cluster` that also has all calls of a `TestCluster`. */
 export interface SimulatedCluster extends Cluster, Pick<TestCluster, 'stop' | 'converged'> {}
+
+/** What `runProcess` passes to `main`. Its clients and sleeps belong to the process, and stop when it crashes or is paused. */
+export interface SimulatedProcess extends Pick<Cluster, 'connect' | 'sleep' | 'now' | 'random'> {}

@@ -1,10 +1,24 @@
 /** What a program has done when, and whether it has continued after its workload had returned. */
 
+import type { ProcessFault } from '../faults/process/user-processes.ts'
 import type { World } from '../time/world.ts'
 import type { ProgramCall } from './program-calls.ts'
 
+/** A time in which a process sleeps, or a whole run of it. */
+export interface Spell {
+  readonly process: string
+  readonly verb: 'sleep' | 'life'
+  readonly beganMs: number
+  endedMs: number | undefined
+}
+
 export class Course {
   readonly calls: ProgramCall[] = []
+  readonly spells: Spell[] = []
+  /** The faults that were planned or drawn for its processes. */
+  readonly processFaults: ProcessFault[] = []
+  /** The processes whose code has continued after their crash. */
+  readonly survivors: Set<string> = new Set()
   /** When the workload was called, after any set-up. */
   beganMs = 0
   readonly #world: World
@@ -36,8 +50,18 @@ export class Course {
     return this.#hasLateControl || (wasInTheMiddle && hasContinued)
   }
 
+  get processes(): readonly string[] {
+    return [...new Set(this.spells.map(({ process }) => process))]
+  }
+
   begin(): void {
     this.beganMs = this.#world.nowMs
+  }
+
+  beginSpell(process: string, verb: Spell['verb']): Spell {
+    const spell = { process, verb, beganMs: this.#world.nowMs, endedMs: undefined }
+    this.spells.push(spell)
+    return spell
   }
 
   /** `hadFaults`: whether faults of the program were still in effect. */

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Cluster } from './cluster.ts'
-import { Program } from './program.ts'
+import { programOf } from './program.ts'
 
 /** The machine of a new node. */
 export interface AddNodeOptions {
@@ -36,9 +36,4 @@ export async function stopNode(cluster: Cluster, node: string): Promise<void> {
  */
 export function killNode(cluster: Cluster, node: string): void {
   programOf(cluster).killForGood(node)
-}
-
-function programOf(cluster: Cluster): Program {
-  if (cluster instanceof Program) return cluster
-  throw new HearsayError('ERR_INVALID_ARGUMENT', 'the first argument must be the cluster that the workload received')
 }

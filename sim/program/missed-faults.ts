@@ -3,12 +3,12 @@
  * each warning once.
  */
 
-import { type Fault, familyOf } from '../faults/index.ts'
+import { type Fault, familyOf, isProcessFault, PROCESS_KINDS } from '../faults/index.ts'
 import { cutsNothing } from '../faults/network/partitions.ts'
 import { LEASE_NAME } from '../faults/node/leases.ts'
 import type { Plan } from '../plan/plan.ts'
 import { nodeNames } from '../plan/swarm.ts'
-import type { Course } from './course.ts'
+import type { Course, Spell } from './course.ts'
 import type { FaultRequest } from './simulate-options.ts'
 
 const PARTITIONS = ['partition', 'flapping', 'oneWay']
@@ -21,10 +21,15 @@ export function missedFaults(request: FaultRequest, plan: Plan, faults: readonly
     ...request.listed.flatMap((fault) => flawsOfListed(fault, plan)),
     ...impossibleKinds(request, plan),
     ...sharedLease(faults, course),
+    ...[...course.survivors].map(
+      (name) =>
+        `${name} has continued after its crash, because it awaited something outside its process: use the connect and sleep that main receives`,
+    ),
     ...(course.isAbandoned ? [ABANDONED] : []),
   ]
   // A program that has failed ends early, and one without calls only lets the simulator's own clients run.
   const isJudged = course.returnedMs !== undefined && (course.calls.length > 0 || request.isAimed)
+  if (course.returnedMs !== undefined) warnings.push(...missingProcesses(request, course))
   if (isJudged) warnings.push(...missedListed(request, course), ...missedRandom(request, plan, faults, course))
   return [...new Set(warnings)]
 }
@@ -53,6 +58,15 @@ function sharedLease(faults: readonly Fault[], { calls }: Course): string[] {
   return isShared ? [`the fault leases also competes for the lease ${LEASE_NAME}: rename yours, or use aimFaults`] : []
 }
 
+function missingProcesses({ kinds, isAll, listed }: FaultRequest, { processes }: Course): string[] {
+  const unknown = listed.filter(isProcessFault).filter(({ process }) => !processes.includes(process))
+  const useless = isAll || processes.length > 0 ? [] : kinds.filter((kind) => PROCESS_KINDS.includes(kind))
+  return [
+    ...unknown.map((fault) => `${nameOf(fault)} names ${fault.process}, but the program has run no such process`),
+    ...useless.map((kind) => `the fault ${kind} needs a process: run a part of the program with runProcess`),
+  ]
+}
+
 function missedListed({ listed }: FaultRequest, course: Course): string[] {
   return listed
     .filter((fault) => !isHarmless(fault.kind) && !meets(fault, course))
@@ -60,7 +74,8 @@ function missedListed({ listed }: FaultRequest, course: Course): string[] {
 }
 
 function missedRandom(request: FaultRequest, plan: Plan, faults: readonly Fault[], course: Course): string[] {
-  if (request.kinds.every(isHarmless)) return []
+  const lacksTarget = (kind: string): boolean => PROCESS_KINDS.includes(kind) && course.spells.length === 0
+  if (request.kinds.every((kind) => isHarmless(kind) || lacksTarget(kind))) return []
   const isEffective = (fault: Fault): boolean => !isHarmless(fault.kind) && !isIdlePartition(fault, plan)
   if (faults.some((fault) => isEffective(fault) && meets(fault, course))) return []
   if (!request.isAimed)
@@ -71,7 +86,11 @@ function missedRandom(request: FaultRequest, plan: Plan, faults: readonly Fault[
     : ['aimFaults has injected no fault, because the program makes no call within its `seconds`']
 }
 
-function meets({ atMs, forMs }: Fault, { beganMs, returnedMs = Number.POSITIVE_INFINITY }: Course): boolean {
+function meets(fault: Fault, { beganMs, returnedMs = Number.POSITIVE_INFINITY, spells }: Course): boolean {
+  const { atMs, forMs } = fault
+  const isStruck = ({ process, beganMs, endedMs = Number.POSITIVE_INFINITY }: Spell): boolean =>
+    isProcessFault(fault) && process === fault.process && beganMs <= atMs && atMs <= endedMs
+  if (isProcessFault(fault)) return spells.some(isStruck)
   return atMs <= returnedMs && atMs + forMs >= beganMs
 }
 

@@ -42,6 +42,8 @@ const VERBS: Partial<Record<Request['kind'], string>> = {
 
 export interface ProgramCall {
   readonly client: string
+  /** The process that owns the client, if any. */
+  process?: string | undefined
   readonly node: string
   /** The kind of call, such as `put` or `agreed get`. */
   readonly verb: string

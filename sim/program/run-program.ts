@@ -3,6 +3,7 @@
  */
 
 import type { SimLimits } from '../cluster/sim-limits.ts'
+import { isProcessFault } from '../faults/index.ts'
 import { PROGRAM_ENDS, Violation } from '../history/violation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
@@ -34,6 +35,8 @@ export interface UserRun {
   readonly isRehearsal: boolean
   /** Without them, every invariant counts, and the program's callbacks must not use the machine's clock. */
   readonly verdicts: UserVerdicts | undefined
+  /** The kinds of random faults that its processes get. */
+  readonly processKinds?: readonly string[]
 }
 
 interface ProgramRun {
@@ -42,6 +45,8 @@ interface ProgramRun {
   readonly error: unknown
   /** The clients that the program has connected. */
   readonly clients: readonly string[]
+  /** Process → its clients. */
+  readonly processes: ReadonlyMap<string, readonly string[]>
   readonly course: Course
 }
 
@@ -55,8 +60,10 @@ export async function runProgram(
 ): Promise<ProgramRun> {
   const verdicts = user?.verdicts
   const judging = verdicts && { checkers: verdicts.checkers, excuses: (one: Violation) => verdicts.excuses(one) }
-  const simulation = new Simulation(plan, { ...watch, ...judging }, limits)
+  const steps = plan.steps.filter((step) => !isProcessFault(step))
+  const simulation = new Simulation({ ...plan, steps }, { ...watch, ...judging }, limits)
   const program = new Program(simulation, watch.recorder)
+  program.processes.plan({ listed: plan.steps.filter(isProcessFault), randomKinds: user?.processKinds ?? [] })
   let violation: Violation | undefined
   let error: unknown
   let done: Promise<void> = Promise.resolve()
@@ -87,7 +94,9 @@ export async function runProgram(
   }
   // The latest sample can be a second old. After a violation in the middle of a step, the nodes cannot be read.
   if (violation?.id === PROGRAM_ENDS.id) watch.recorder?.state(simulation.nodes)
-  return { result: resultOf(plan, simulation, violation), error, clients: program.clients, course: program.course }
+  const { clients, log } = program
+  const result = resultOf(plan, simulation, violation)
+  return { result, error, clients, processes: log.processes, course: program.course }
 }
 
 /** An error before the first `await` of the program counts as a rejection, too. */

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../src/core/errors.ts'
 import type { FsyncMode } from '../../src/storage/log/log-options.ts'
-import { type Fault, familyOf, isFaultKind, SWARM_KINDS } from '../faults/index.ts'
+import { type Fault, familyOf, isFaultKind, PROCESS_KINDS, SWARM_KINDS } from '../faults/index.ts'
 import { NODES_MAX, OPS_MAX, SECONDS_MAX } from '../limits.ts'
 import type { Site } from '../network/sites.ts'
 import { isOperation, type Plan } from '../plan/plan.ts'
@@ -23,7 +23,7 @@ export interface SimulateOptions<C extends Cluster = Cluster> {
   readonly seconds?: number
   /**
    * The kinds of faults that the seed may enable, as `hearsay sim list` prints them; `'all'` for those of a default
-   * run; or a list of faults with their times. Default: no faults.
+   * run, and those of processes; or a list of faults with their times. Default: no faults.
    */
   readonly faults?: 'all' | readonly string[] | readonly Fault[]
   /**
@@ -74,6 +74,8 @@ const OPTIONS: ReadonlySet<string> = new Set([
 export interface FaultRequest {
   /** The kinds of random faults. */
   readonly kinds: readonly string[]
+  /** Whether the kinds are `'all'`, so that a program need not have a use for each. */
+  readonly isAll: boolean
   readonly listed: readonly Fault[]
   readonly isAimed: boolean
 }
@@ -102,7 +104,8 @@ function requestOf({ faults = [], aimFaults, fsync }: SimulateOptions): FaultReq
   // With `fsync: 'never'` no data is guaranteed to survive a power loss.
   const isTooHarsh = (kind: string): boolean => kind === 'powerLoss' && fsync === 'never'
   const isWorthAiming = (kind: string): boolean => familyOf(kind).isOrder !== true && !isTooHarsh(kind)
-  if (faults === 'all') return { kinds: isAimed ? SWARM_KINDS.filter(isWorthAiming) : SWARM_KINDS, listed: [], isAimed }
+  const all = [...SWARM_KINDS, ...PROCESS_KINDS]
+  if (faults === 'all') return { kinds: isAimed ? all.filter(isWorthAiming) : all, isAll: true, listed: [], isAimed }
   if (!Array.isArray(faults)) throw wrong("faults must be 'all' or an array")
   const given: readonly (string | Fault)[] = faults
   const kinds = given.filter((fault) => typeof fault === 'string')
@@ -111,7 +114,7 @@ function requestOf({ faults = [], aimFaults, fsync }: SimulateOptions): FaultReq
   if (isAimed && kinds.length === 0)
     throw wrong("aimFaults needs kinds of faults, as in faults: ['partition', 'crash']")
   if (isAimed && kinds.some(isTooHarsh)) throw wrong("no data survives the fault powerLoss with fsync: 'never'")
-  return { kinds, listed: given.filter((fault) => typeof fault !== 'string'), isAimed }
+  return { kinds, isAll: false, listed: given.filter((fault) => typeof fault !== 'string'), isAimed }
 }
 
 function planOf(options: SimulateOptions, { kinds, listed, isAimed }: FaultRequest): Plan {
@@ -119,7 +122,9 @@ function planOf(options: SimulateOptions, { kinds, listed, isAimed }: FaultReque
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) throw wrong(`nodes must be 1 to ${NODES_MAX}`)
   if (!(seconds >= 0 && seconds <= SECONDS_MAX)) throw wrong(`seconds must be 0 to ${SECONDS_MAX}`)
   if (!(background >= 0 && background <= OPS_MAX)) throw wrong(`background must be 0 to ${OPS_MAX} operations a second`)
-  const drawn = drawPlan({ seed, nodes, seconds, opsPerSecond: Math.max(background, 1), faults: isAimed ? [] : kinds })
+  // The faults of a process are drawn when it starts.
+  const faults = isAimed ? [] : kinds.filter((kind) => !PROCESS_KINDS.includes(kind))
+  const drawn = drawPlan({ seed, nodes, seconds, opsPerSecond: Math.max(background, 1), faults })
   const disks = options.isDiskless === undefined ? { fsync } : { fsync, isDiskless: options.isDiskless }
   const places = options.sites === undefined ? {} : { sites: options.sites, seedCount: Math.min(nodes, HUB_SEEDS) }
   // A program may partition the cluster at any time, so no subset of the nodes can be required to converge early.

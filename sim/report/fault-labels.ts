@@ -4,6 +4,7 @@
  * count. A kind of fault without a label does not compile.
  */
 
+import { escapeUnsafe } from '../../src/diagnosis/safe-text.ts'
 import type { FaultStep } from '../faults/family/fault-family.ts'
 import type { Lanes } from '../faults/family/lanes.ts'
 import type { Fault } from '../faults/index.ts'
@@ -11,6 +12,7 @@ import type { Fault } from '../faults/index.ts'
 type Labels = { readonly [Kind in Fault['kind']]: (fault: Fault & { readonly kind: Kind }) => string }
 
 const LISTED_NAMES_MAX = 3
+const PROCESS_CHARS_MAX = 32
 
 const LABELS: Labels = {
   partition: ({ parts, bridge }) => (bridge === undefined ? partitionLabel(parts) : `partition, bridged by ${bridge}`),
@@ -75,6 +77,14 @@ const LABELS: Labels = {
   oldImage: ({ node }) => `${node}'s disk is rolled back`,
   emptyDisk: ({ node }) => `${node} loses its disk`,
   clonedDisk: ({ node }) => `${node}'s disk is cloned`,
+
+  processCrash: ({ kind, process }) => outageLabel(kind, process),
+  processPause: ({ kind, process }) => outageLabel(kind, process),
+}
+
+export function outageLabel(kind: 'processCrash' | 'processPause', process: string): string {
+  const name = process.length > PROCESS_CHARS_MAX ? `${process.slice(0, PROCESS_CHARS_MAX)}…` : process
+  return `${escapeUnsafe(name)} ${kind === 'processCrash' ? 'crashes' : 'is paused'}`
 }
 
 /** Plans are checked when they are read, so each of their faults is a `Fault`. */

@@ -8,6 +8,7 @@ const SUBJECT_CHARS_MAX = 40
 /** A request of a program, until its first answer. */
 export interface TimedCall {
   readonly client: string
+  readonly process?: string | undefined
   readonly node: string
   readonly verb: string
   readonly subject: string
@@ -16,11 +17,15 @@ export interface TimedCall {
 }
 
 /** For example `put seat/7 (c1 at n1), get seat/7 (c2 at n3)`. Calls at the nodes of the fault come first. */
-export function metCalls({ atMs, untilMs, nodes }: EventOf<'fault'>, calls: readonly TimedCall[]): string {
+export function metCalls(fault: EventOf<'fault'>, calls: readonly TimedCall[]): string {
+  const { atMs, untilMs, nodes, process } = fault
   const wasUnderWay = ({ sentMs, endedMs = Number.POSITIVE_INFINITY }: TimedCall): boolean =>
     sentMs <= untilMs && endedMs > atMs
   const isStruck = ({ node, client }: TimedCall): boolean => nodes.includes(node) || nodes.includes(client)
-  const met = calls.filter(wasUnderWay)
+  // The crash of a process ends its calls, and their successors belong to the next run.
+  const wasInterrupted = (call: TimedCall): boolean =>
+    call.process === process && call.sentMs <= atMs && (call.endedMs ?? atMs) >= atMs
+  const met = calls.filter(process === undefined ? wasUnderWay : wasInterrupted)
   const ordered = [...met.filter(isStruck), ...met.filter((call) => !isStruck(call))]
   const distinct = [...new Set(ordered.map(wordsOf))]
   if (distinct.length === 0) return 'no call'
@@ -28,7 +33,7 @@ export function metCalls({ atMs, untilMs, nodes }: EventOf<'fault'>, calls: read
   return distinct.length > LISTED_CALLS_MAX ? `${listed} and ${distinct.length - LISTED_CALLS_MAX} more` : listed
 }
 
-function wordsOf({ verb, subject, client, node }: TimedCall): string {
+function wordsOf({ verb, subject, client, process = client, node }: TimedCall): string {
   const shown = subject.length > SUBJECT_CHARS_MAX ? `${subject.slice(0, SUBJECT_CHARS_MAX)}…` : subject
-  return `${`${verb} ${shown}`.trimEnd()} (${client} at ${node})`
+  return `${`${verb} ${shown}`.trimEnd()} (${process} at ${node})`
 }

@@ -34,7 +34,12 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .starting, .sheet .paused, .sheet .down { --c: var(--faint); }
 .moment, .chosen, .lit:is(.arrow, .head, .note, .ok) { --c: var(--ink); }
 .arrow, .tick, .lane, .stopped, .checks, .moment, .failed.call, .maybe { stroke: var(--c); }
-.head, .note, .ok { fill: var(--c); }
+.head, .note { fill: var(--c); }
+.lease { --c: var(--news); }
+.stream { --c: var(--repair); }
+.call.ok, .span { fill: color-mix(in srgb, var(--c) 18%, var(--panel)); stroke: var(--c); }
+.call.open { stroke: var(--faint); stroke-dasharray: 3 2; }
+.outage { fill: var(--fault); opacity: 0.1; }
 .write { fill: var(--c); stroke: var(--panel); }
 .shown { fill: var(--panel); stroke: var(--c); stroke-width: 1.5; }
 .cross, .lane.up, .arrow.lit, path:is(.violation, .overwritten, .agreed) { stroke: var(--c); stroke-width: 1.75; }
@@ -62,6 +67,8 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .sheet text:not(.plain) { stroke: var(--panel); stroke-width: 3.5; stroke-linejoin: round; paint-order: stroke; }
 .sheet text.minor:not(.lit) { fill: var(--soft); }
 .sheet text:is(.violation, .overwritten, .agreed, .cut) { fill: var(--c); font-weight: 600; }
+.sheet text.failed { fill: var(--c); }
+.sheet text:is(.caller, .remark) { font-weight: 600; }
 .sheet text.node { font-size: 13px; font-weight: 600; }`
 
 export const STYLE: string = `
@@ -137,7 +144,7 @@ h2 { font-size: 14px; font-weight: 650; }
 #key-field { width: 21ch; font-family: var(--mono); }
 #key-answer { color: var(--soft); font-size: 12.5px; min-width: 9ch; }
 #stage { display: flex; user-select: none; }
-#names { flex: none; width: 52px; border-right: 1px solid var(--rule); text-anchor: end; }
+#names { flex: none; border-right: 1px solid var(--rule); text-anchor: end; }
 #plot { flex: 1; min-width: 0; position: relative; overflow: hidden; touch-action: pan-y; cursor: grab; outline-offset: -3px; }
 #plot.pointing { cursor: pointer; }
 #plot:active { cursor: grabbing; }

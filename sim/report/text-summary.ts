@@ -1,7 +1,7 @@
 /** The summary of the report for a terminal, with the first faults and lost updates. */
 
 import { escapeUnsafe } from '../../src/diagnosis/safe-text.ts'
-import type { ConcurrentWrite, EventOf, RecordedLoss, Recording } from '../history/recording.ts'
+import type { ConcurrentWrite, EventOf, RecordedLoss, Recording, VanishedWrite } from '../history/recording.ts'
 import { type Answer, answersOf } from './page/board/answers.ts'
 import { Board } from './page/board/board.ts'
 import { keyWords, roughSeconds, writeWords } from './page/board/words.ts'
@@ -18,6 +18,7 @@ export function textSummary(recording: Recording): readonly string[] {
     answerLine(writes) + writesNote(board),
     answerLine(losses),
     ...listed(recording.lostUpdates.map(lossLine), LISTED_LOSSES_MAX),
+    ...listed((recording.vanishedWrites ?? []).map(vanishedLine), LISTED_LOSSES_MAX),
     answerLine(agreement) + agreementNote(board),
   ]
 }
@@ -46,6 +47,10 @@ function listed(lines: readonly string[], max: number): readonly string[] {
 function faultLine({ atMs, untilMs, label }: EventOf<'fault'>): string {
   const duration = untilMs > atMs ? ` for ${roughSeconds(untilMs - atMs)}` : ''
   return `at ${roughSeconds(atMs)}${duration}: ${label}`
+}
+
+function vanishedLine({ keys, node, atMs }: VanishedWrite): string {
+  return `${keys.map(keyWords).join(', ')}: vanished (acknowledged by ${node}, ${roughSeconds(atMs)})`
 }
 
 function lossLine({ key, lost, kept }: RecordedLoss): string {

@@ -5,6 +5,7 @@
 
 import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
 import type { MessageGroup, RecordedEvent, Recording } from '../../../history/recording.ts'
+import { endOfActivity } from './call-rows.ts'
 import { Lanes, type Segment } from './lanes.ts'
 import { Outcome } from './outcome.ts'
 import { TimeScale } from './time-scale.ts'
@@ -12,7 +13,7 @@ import { eventMentions, MESSAGE_GROUPS } from './words.ts'
 
 /** The overview of a run that has passed ends this much later than its last event of interest. */
 const OVERVIEW_STRETCH = 1.15
-/** With more calls than this, the lanes of the clients are hidden at first. */
+/** With more calls than this, the lanes of the clients are hidden at first, unless the run has a program. */
 const FEW_CALLS = 60
 
 /** A lost frame has no arrival time, so its arrow spans this duration and this fraction of the way to the receiver. */
@@ -21,7 +22,8 @@ const LOST_SHARE = 0.62
 
 export function endMs(event: RecordedEvent): number {
   if (event.kind === 'frame') return event.arrivedMs ?? event.atMs + LOST_MS
-  return event.kind === 'fault' ? event.untilMs : event.kind === 'call' ? (event.endedMs ?? event.atMs) : event.atMs
+  if (event.kind === 'call' || event.kind === 'span') return endOfActivity(event)
+  return event.kind === 'fault' ? event.untilMs : event.atMs
 }
 
 export class Board {
@@ -53,7 +55,7 @@ export class Board {
     this.scale = new TimeScale(run.endedMs, hasFailed ? run.endedMs : this.outcome.endMs * OVERVIEW_STRETCH)
     const calls = run.events.filter(({ kind }) => kind === 'call').length
     // Many violations concern what a client has seen.
-    this.lanes.withClients = run.clients.length > 0 && (hasFailed || calls <= FEW_CALLS)
+    this.lanes.withClients = this.lanes.hasClients && (hasFailed || calls <= FEW_CALLS || run.program !== undefined)
     // The final checks write and stop nodes without waiting for the others.
     this.momentMs = run.violation?.atMs ?? run.finalChecksMs ?? run.endedMs
     const { keys } = this.outcome
@@ -121,11 +123,12 @@ export class Board {
       case 'shown':
         return this.withReceived || this.lit.has(event)
       case 'call':
-        return this.lanes.isShown(event.client)
+      case 'span':
+        return this.lanes.withClients
       case 'write':
         return this.outcome.writes.has(event) || this.withReceived || this.lit.has(event)
       case 'note':
-        return this.withNotes
+        return event.remark === undefined ? this.withNotes : this.lanes.withClients
       case 'fault':
       case 'process':
         return true

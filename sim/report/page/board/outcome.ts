@@ -29,9 +29,17 @@ export class Outcome {
   /** The time after which nothing of interest happens in a run that has passed. */
   readonly endMs: number
   readonly #lostIds: ReadonlySet<string>
+  readonly #vanishedVersions: ReadonlySet<string>
 
   constructor(run: Recording) {
-    const { events, divergences, lostUpdates, endedMs, finalChecksMs = Number.POSITIVE_INFINITY } = run
+    const {
+      events,
+      divergences,
+      lostUpdates,
+      vanishedWrites = [],
+      endedMs,
+      finalChecksMs = Number.POSITIVE_INFINITY,
+    } = run
     this.faults = events.filter((event) => event.kind === 'fault').filter(({ family }) => family !== 'agreedCall')
     this.faultsEndMs = this.faults.length === 0 ? undefined : latest(this.faults.map(({ untilMs }) => untilMs))
     const writes = firstWrites(events).filter(({ atMs }) => atMs < finalChecksMs)
@@ -39,15 +47,23 @@ export class Outcome {
     this.keys = [...new Set(writes.map(({ key }) => key))]
     this.longDivergences = longDivergencesOf(divergences, this.faultsEndMs ?? 0)
     this.agreement = agreementAfter(this.longDivergences.at(-1))
-    const callsMs = events.filter(({ kind, atMs }) => kind === 'call' && atMs < finalChecksMs).map(({ atMs }) => atMs)
+    const isOfClient = (event: RecordedEvent): boolean => event.kind === 'call' || 'remark' in event
+    const callsMs = events.filter((event) => isOfClient(event) && event.atMs < finalChecksMs).map(({ atMs }) => atMs)
     const agreedMs = divergences.map(({ toMs }) => toMs ?? endedMs)
     this.endMs = latest([this.faultsEndMs ?? 0, writes.at(-1)?.atMs ?? 0, ...callsMs, ...agreedMs]) || endedMs
     this.#lostIds = new Set(lostUpdates.map(({ key, lost }) => writeId(key, lost.version)))
+    this.#vanishedVersions = new Set(vanishedWrites.map(({ version }) => version))
   }
 
-  /** Whether this is a write that a concurrent write has overwritten. */
+  /** Whether this is an acknowledged write that no node has at the end. */
+  hasVanished(event: RecordedEvent): boolean {
+    return event.kind === 'write' && this.#vanishedVersions.has(event.version)
+  }
+
+  /** Whether this is a write that a concurrent write has overwritten, or that has vanished. */
   isLost(event: RecordedEvent): boolean {
-    return event.kind === 'write' && this.writes.has(event) && this.#lostIds.has(writeId(event.key, event.version))
+    if (event.kind !== 'write' || !this.writes.has(event)) return false
+    return this.#lostIds.has(writeId(event.key, event.version)) || this.hasVanished(event)
   }
 }
 

@@ -1,9 +1,9 @@
-/** The lists of the faults and of the lost updates. A click on a row finds it in the picture. */
+/** The lists of the faults, the lost updates and the vanished writes. A click on a row finds it in the picture. */
 
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { SafeText, Table } from '../../../../src/dashboard/parts/table.tsx'
-import type { ConcurrentWrite, RecordedEvent, RecordedLoss } from '../../../history/recording.ts'
+import type { ConcurrentWrite, RecordedEvent, RecordedLoss, VanishedWrite } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
 import { counted, keyWords, roughSeconds, writeWords } from '../board/words.ts'
 import { goTo } from './picking.ts'
@@ -42,6 +42,18 @@ export function Findings({ board }: { readonly board: Board }): JSX.Element {
             </td>
             <WriteCell write={loss.lost} />
             <WriteCell write={loss.kept} />
+          </tr>
+        )}
+      </List>
+      <List id="vanished" title="Vanished writes" columns={['Key', 'Acknowledged']} items={run.vanishedWrites ?? []}>
+        {(write) => (
+          <tr onClick={() => revealVanished(board, write)}>
+            <td>
+              <button type="button">{write.keys.map(keyWords).join(', ')}</button>
+            </td>
+            <td>
+              by {write.node}, {roughSeconds(write.atMs)}
+            </td>
           </tr>
         )}
       </List>
@@ -91,6 +103,13 @@ function revealLoss(board: Board, { key, lost }: RecordedLoss): void {
   board.highlight(key)
   const write = [...board.outcome.writes].find((one) => one.key === key && one.version === lost.version)
   reveal(board, write)
+}
+
+function revealVanished(board: Board, { version }: VanishedWrite): void {
+  reveal(
+    board,
+    [...board.outcome.writes].find((one) => one.version === version),
+  )
 }
 
 function reveal(board: Board, event: RecordedEvent | undefined): void {

@@ -54,16 +54,28 @@ const CALLS: Samples = {
   'call with unknown result': sample('call maybe', box(ACROSS, 8)),
 }
 
+const VANISHED: Samples = { 'vanished write': sample('write news', disc(18, 7, 3)).add('overwritten', disc(18, 7, 6)) }
+const OPEN_CALLS: Samples = { 'call that never returned': sample('call open', box(ACROSS, 8)) }
+const LEASES: Samples = { 'lease, from its grant to its end': sample('span lease', box(ACROSS, 8)) }
+const STREAMS: Samples = {
+  'open watch or subscription': sample('span stream', box(ACROSS, 8)),
+  'event that it delivers': sample('shown repair', disc(18, 7, 3)),
+}
+const REMARKS: Samples = { 'remark of the program': sample('note lit', flag(18, 11)) }
+const CRASHES: Samples = { 'process crashes': sample('cross', cross(18, 7)) }
+
 const FATES: Samples = {
   ...Object.fromEntries(Object.entries(FATE_WORDS).map(([fate, words]) => [`message ${words}`, arrow('other', fate)])),
   'number of messages': sample('density news', 'M9 13V8h3v5zM14 13V3h3v10zM19 13V6h3v7z'),
 }
 
 function samplesOf({ run, visible, lit, groups, lanes, withReceived, withNotes }: Board): Samples {
+  const spans = visible.filter((event) => event.kind === 'span')
   return {
     ...ALWAYS,
     ...(visible.length > MARKS_MOST && TICKS),
     ...(run.lostUpdates.length > 0 && LOSSES),
+    ...((run.vanishedWrites ?? []).length > 0 && VANISHED),
     ...(run.isolations.length > 0 && CUT_OFF),
     ...(lanes.nodesEver('down').length > 0 && DOWN),
     ...(lanes.nodesEver('paused').length > 0 && PAUSED),
@@ -72,6 +84,11 @@ function samplesOf({ run, visible, lit, groups, lanes, withReceived, withNotes }
     ...(lit.size > 0 && VALUES),
     ...(withNotes && NOTES),
     ...(lanes.withClients && CALLS),
+    ...(visible.some((event) => event.kind === 'call' && event.outcome === 'open') && OPEN_CALLS),
+    ...(spans.some(({ of }) => of === 'lease') && LEASES),
+    ...(spans.some(({ of }) => of === 'stream') && STREAMS),
+    ...(spans.some(({ end }) => end === 'crashes') && CRASHES),
+    ...(visible.some((event) => 'remark' in event) && REMARKS),
     ...Object.fromEntries([...groups].map((group) => [MESSAGE_GROUPS[group].name, arrow(colourOf(group))])),
     ...(groups.size > 0 && FATES),
   }

@@ -13,7 +13,7 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
   if (selected === undefined)
     return (
       <div id="selected" aria-live="polite">
-        <p class="hint">Click a write or a fault for its details.</p>
+        <p class="hint">Click a call, a write or a fault for its details.</p>
       </div>
     )
   const { where, text } = pageLineOf(selected)
@@ -24,7 +24,10 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
       <p>
         <span class="time">{inSeconds(selected.atMs)} s</span>
         <b>{arrowed(where)}</b> {text}
-        {board.outcome.isLost(selected) && '. A concurrent write has overwritten it.'}
+        {board.outcome.isLost(selected) &&
+          (board.outcome.hasVanished(selected)
+            ? '. It was acknowledged, but no node has it at the end.'
+            : '. A concurrent write has overwritten it.')}
       </p>
       {keys.length > 0 && (
         <p class="keys">

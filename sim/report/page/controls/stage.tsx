@@ -5,9 +5,10 @@
 
 import type { JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { RecordedEvent } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { faultRows } from '../board/fault-rows.ts'
+import { faultRows, widthOf } from '../board/fault-rows.ts'
 import { AXIS_PX } from '../board/lanes.ts'
 import { arrowed, inSeconds, pageLineOf } from '../board/words.ts'
 import { shadeFault } from '../drawing/draw-ground.ts'
@@ -18,8 +19,10 @@ import { listenForGestures } from './gestures.ts'
 /** The height of the window that is reserved for the parts above and below the picture, px. */
 const AROUND_PX = 350
 const LEAST_PX = 330
-/** The right edge of the names of the lanes, px. */
-const NAMES_X = 44
+/** The least width of the column with the names of the lanes, and its margin on the right, px. */
+const NAMES_PX = 52
+const NAMES_MARGIN_PX = 8
+const NAME_LETTERS_MOST = 12
 
 export function Stage({ board }: { readonly board: Board }): JSX.Element {
   const { lanes, scale, hovered } = board
@@ -34,16 +37,24 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
     // The width is unknown until the first layout.
     if (width === 0) return undefined
     scale.width = width
-    lanes.fit(Math.max(window.innerHeight - AROUND_PX, LEAST_PX), faultRows(board.outcome.faults, scale))
+    const roomPx = Math.max(window.innerHeight - AROUND_PX, LEAST_PX)
+    lanes.fit(roomPx, faultRows(board.outcome.faults, scale), board.visible, scale)
     return pictureOf(board)
   }, [board.visible, scale.fromMs, scale.toMs, width])
   const names = new Sheet()
-  if (lanes.faultRows > 0) names.label('minor', 'faults', NAMES_X, lanes.faultY(0))
-  names.label('minor', 'data', NAMES_X, lanes.agreementY)
-  for (const name of lanes.names) names.label(lanes.isClient(name) ? 'minor' : 'node', name, NAMES_X, lanes.y(name))
+  const namesPx = lanes.callers.reduce(
+    (px, { name }) => Math.max(px, widthOf(shortName(name)) * 1.1 + NAMES_MARGIN_PX),
+    NAMES_PX,
+  )
+  const namesX = namesPx - NAMES_MARGIN_PX
+  if (lanes.faultRows > 0) names.label('minor', 'faults', namesX, lanes.faultY(0))
+  names.label('minor', 'data', namesX, lanes.agreementY)
+  for (const name of board.run.nodes) names.place('node', name, namesX, lanes.y(name))
+  for (const lane of lanes.shownCallers)
+    names.place(lane.kind === 'process' ? 'caller' : 'minor', shortName(lane.name), namesX, lanes.headY(lane))
   return (
     <div id="stage">
-      <svg id="names" height={lanes.height} aria-hidden="true">
+      <svg id="names" width={namesPx} height={lanes.height} aria-hidden="true">
         {svgOf(names)}
       </svg>
       <div
@@ -62,6 +73,13 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
         {hovered && <Card board={board} event={hovered} />}
       </div>
     </div>
+  )
+}
+
+/** Names often differ only in a number at their end. */
+function shortName(name: string): string {
+  return escapeUnsafe(
+    name.length > NAME_LETTERS_MOST ? `${name.slice(0, NAME_LETTERS_MOST - 5)}…${name.slice(-4)}` : name,
   )
 }
 

@@ -82,7 +82,7 @@ export function WindowButtons({ board }: { readonly board: Board }): JSX.Element
 }
 
 export function Filters({ board }: { readonly board: Board }): JSX.Element {
-  const { lanes, groups, run } = board
+  const { lanes, groups } = board
   const counts = useMemo(() => board.messageCounts(), [board])
   const filtered = (set: (isOn: boolean) => void) => (isOn: boolean) => {
     set(isOn)
@@ -102,7 +102,7 @@ export function Filters({ board }: { readonly board: Board }): JSX.Element {
     <div class="bar" id="filters">
       <fieldset id="details" aria-label="Details to show">
         <b>Details</b>
-        {run.clients.length > 0 && <Filter id="calls" name="Client calls" isOn={lanes.withClients} set={setClients} />}
+        {lanes.hasClients && <Filter id="calls" name="Client calls" isOn={lanes.withClients} set={setClients} />}
         <Filter id="received" name="Received writes" isOn={board.withReceived} set={setReceived} />
         <Filter id="notes" name="Log lines" isOn={board.withNotes} set={setNotes} />
       </fieldset>

@@ -82,9 +82,9 @@ export function TraceList({ board }: { readonly board: Board }): JSX.Element {
   )
 }
 
-function isListed(event: RecordedEvent, { lit }: Board, { place, words, isOnlyKey }: Filter): boolean {
-  // Faults and process states explain the events of a key, so they stay in the list.
-  const isFrame = event.kind === 'fault' || event.kind === 'process'
+function isListed(event: RecordedEvent, { lit, lanes }: Board, { place, words, isOnlyKey }: Filter): boolean {
+  // Faults, process states and whatever a program does explain the events of a key, so they stay in the list.
+  const isFrame = event.kind === 'fault' || event.kind === 'process' || lanes.isOfProgram(event)
   if (isOnlyKey && lit.size > 0 && !isFrame && !lit.has(event)) return false
   if (place !== '' && !eventInvolves(event, place)) return false
   if (words === '') return true
@@ -100,12 +100,13 @@ interface FilterProps {
 
 function FilterFields({ board: { run, lit }, filter, change }: FilterProps): JSX.Element {
   const { place, words, isOnlyKey, isUnfiltered } = filter
+  const processes = run.program?.processes.map(({ name }) => name) ?? []
   return (
     <>
       <label for="trace-node">Where</label>
       <select id="trace-node" value={place} onInput={({ currentTarget }) => change({ place: currentTarget.value })}>
         <option value="">everywhere</option>
-        {[...run.nodes, ...run.clients].map((name) => (
+        {[...new Set([...run.nodes, ...processes, ...run.clients])].map((name) => (
           <option key={name}>{name}</option>
         ))}
       </select>

@@ -5,26 +5,27 @@
 import type { JSX } from 'preact'
 import type { Board } from '../board/board.ts'
 import { drawAgreement } from './draw-agreement.ts'
+import { drawCalls } from './draw-calls.ts'
 import { drawGround } from './draw-ground.ts'
-import { drawCalls, drawLosses, drawMarks, drawRibbons } from './draw-marks.ts'
+import { drawLosses, drawMarks, drawRibbons } from './draw-marks.ts'
 import { drawArrows, drawDensity } from './draw-messages.ts'
 import { eventsInWindow } from './in-window.ts'
 import { Sheet } from './sheet.ts'
 
 export function pictureOf(board: Board): JSX.Element {
   const sheet = new Sheet()
-  const { frames, litFrames, marks, litMarks, calls, hasArrows } = eventsInWindow(board)
+  const { frames, litFrames, marks, litMarks, hasArrows } = eventsInWindow(board)
   drawGround(sheet, board)
   drawAgreement(sheet, board)
   if (hasArrows) drawArrows(sheet, board, frames, false)
   else drawDensity(sheet, board, frames)
   drawLosses(sheet, board, marks)
   drawMarks(sheet, board, marks, false)
-  drawCalls(sheet, board, calls)
   drawRibbons(sheet, board)
   drawLosses(sheet, board, litMarks)
   drawArrows(sheet, board, litFrames, true)
   drawMarks(sheet, board, litMarks, true)
+  drawCalls(sheet, board)
   return svgOf(sheet)
 }
 

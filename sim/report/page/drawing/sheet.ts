@@ -33,8 +33,13 @@ export class Sheet {
     const overlaps = (other: Label): boolean =>
       Math.abs(other.y - y) < LABEL_HEIGHT_PX && other.x < x + widthOf(text) && x < other.x + widthOf(other.text)
     if (this.labels.length >= LABELS_MOST || this.labels.some(overlaps)) return false
-    this.labels.push({ look, text, x, y })
+    this.place(look, text, x, y)
     return true
+  }
+
+  /** Adds a label for which the layout has reserved room. */
+  place(look: string, text: string, x: number, y: number): void {
+    this.labels.push({ look, text, x, y })
   }
 }
 

@@ -1,0 +1,83 @@
+/** Connects a real client for a program: over the simulated network, with the taps that the checkers and the report need. */
+
+import { type Client, type ConnectOptions, connectOver } from '../../src/client/client.ts'
+import { History } from '../history/history.ts'
+import type { ProgramLog } from '../report/program-log.ts'
+import type { Simulation } from '../run/simulation.ts'
+import { CallTap } from './call-tap.ts'
+import type { Course } from './course.ts'
+import { withClientAddresses } from './discovery.ts'
+import type { After, MainRun } from './main-run.ts'
+import { tapReads } from './read-tap.ts'
+import { tapTransport } from './wire-tap.ts'
+
+interface Wanted {
+  /** The name of the client in the network and in the history. */
+  readonly place: string
+  readonly nodes: readonly string[]
+  /** Whether its nodes are outside the cluster, so that no checker sees its calls. */
+  readonly isLone: boolean
+  /** The process that owns the client, if any. */
+  readonly run: MainRun | undefined
+}
+
+interface Surroundings {
+  readonly simulation: Simulation
+  readonly course: Course
+  readonly log: ProgramLog
+  readonly after: After
+  /** Runs before the client receives each event of a link. */
+  heard(): void
+}
+
+export function connectClient<V>(
+  { place, nodes, isLone, run }: Wanted,
+  options: ConnectOptions<V> | undefined,
+  { simulation, course, log, after: afterInProgram, heard }: Surroundings,
+): Client<V> {
+  const { world, network, hasUserProgram } = simulation
+  if (hasUserProgram) network.sideless.add(place)
+  const observed = { world, history: isLone ? new History(world) : simulation.history }
+  const clientLog = hasUserProgram ? log.ofClient(place, run?.name, () => client.node) : undefined
+  const links = network.transport(place)
+  let answerer = ''
+  const tapped = tapTransport(run?.linksOver(links) ?? links, place, observed, {
+    heard,
+    readAnswered: (node) => {
+      answerer = node
+    },
+    called: (call) => {
+      call.process = run?.name
+      course.calls.push(call)
+      clientLog?.sent(call.node)
+    },
+  })
+  const transport = options?.discover === false ? tapped : withClientAddresses(tapped)
+  const addressOf = (name: string): string => {
+    // A client is on the side of its node, so its agreed calls must not find a quorum beyond a partition.
+    const isBeyond = !nodes.includes(name) && client.node !== undefined && network.isShut(client.node, name)
+    return `sim://${name}/${isBeyond ? 'unreachable' : 'client'}`
+  }
+  const after: After = run === undefined ? afterInProgram : (ms, call) => run.after(ms, call)
+  const connect = connectOver({
+    // The client only accepts WebSocket addresses.
+    transport: { dial: (url, events) => transport.dial(addressOf(new URL(url).hostname), events) },
+    timers: { after, afterTurn: (call) => void after(0, call) },
+    clock: { wallMs: () => world.nowMs, monoMs: () => world.nowMs },
+    rng: world.rng(`client ${place}`),
+  })
+  const client: Client<V> = connect<V>(
+    nodes.map((name) => `ws://${name}`),
+    options,
+  )
+  tapReads(client, place, observed, () => answerer)
+  if (clientLog !== undefined) new CallTap(clientLog, run).attach(client)
+  const follow = (state: MainRun['state']): void => {
+    if (state === 'crashed') tapped.abandon()
+    if (run?.isOver) clientLog?.abandon(state === 'crashed' ? 'crash' : 'exit')
+  }
+  if (run?.isOver) follow(run.state)
+  else run?.observe(follow)
+  run?.adopt(place, client)
+  return client
+}
