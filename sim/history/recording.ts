@@ -138,6 +138,8 @@ export type RecordedEvent =
       readonly given?: string | undefined
       readonly result?: string | undefined
       readonly error?: string | undefined
+      /** The first thing that its process did after a pause in which a lease of this client had expired. */
+      readonly isLate?: boolean
     }
   /** A lease from its grant to its end, an open watch, mirror or subscription, or one run of a process. */
   | {

@@ -10,7 +10,7 @@ import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS, STORE_CALLS } from 
 import type { Mirror, Scan, Subscription } from '../../src/client/store/store.ts'
 import { STORE_PARTS, type StoreParts, storePartsOf } from '../../src/client/store/store-parts.ts'
 import { type CallWords, eventWords, itemsForm, shortForm, wordsOfCall } from '../report/call-words.ts'
-import type { ClientLog, LoggedCall } from '../report/program-log.ts'
+import type { ClientLog, LoggedCall, StreamLog } from '../report/program-log.ts'
 import { ClientGate } from './client-gate.ts'
 import type { MainRun } from './main-run.ts'
 
@@ -80,7 +80,7 @@ export class CallTap {
 
   #tapMerged(value: object, type: string, key: string): object {
     for (const name of Object.keys(MERGED_CALLS[type] ?? {}))
-      this.#tap(value, name, (args) => wordsOfCall(`${type}.${name}`, [key], args))
+      this.#tap(value, name, (args) => ({ ...wordsOfCall(`${type}.${name}`, [key], args), prefix: `${key}.` }))
     return value
   }
 
@@ -183,6 +183,7 @@ export class CallTap {
       else log.receive(eventWords(words, value))
     }
     stream.ready?.then(log.open, log.close)
+    tapEnd(stream, log)
     this.#gate.property(stream, 'ready')
     replace(stream, 'next', (args, invoke) =>
       this.#gate.stream(invoke(args) as Promise<IteratorResult<unknown>>, read, log.close),
@@ -201,11 +202,7 @@ export class CallTap {
       const value = Map.prototype.get.call(mirror, key)
       log.receive(eventWords(words, { type: value === undefined ? 'delete' : 'put', key, value }))
     })
-    // Reading `closed` would silence the warning for a program that does not.
-    replace(mirror, 'fail', (args, invoke) => {
-      log.close(args[0])
-      return invoke(args)
-    })
+    tapEnd(mirror, log)
     this.#gate.mirror(mirror)
     return mirror
   }
@@ -215,7 +212,7 @@ export class CallTap {
     const stopObserving = this.#run?.observe((state) => {
       // Nothing renews the lease of a process that does not run, and the process does not notice when it expires.
       if (state === 'paused' || state === 'crashed') log.expireIn(lease.leftMs)
-      else log.renew()
+      else if (state === 'running') log.resume()
       // The work of `lead` will never finish, so `close` would leave its lease to expire.
       if (state === 'exited') void lease.release()
     })
@@ -232,6 +229,14 @@ export class CallTap {
         : this.#call('release', wordsOfCall('lease.release', [lease.name], []), args, invoke),
     )
   }
+}
+
+/** A stream may end while nobody reads it, and reading `closed` of a mirror would silence a warning. */
+function tapEnd(stream: object, log: StreamLog): void {
+  replace(stream, 'fail', (args, invoke) => {
+    log.close(args[0])
+    return invoke(args)
+  })
 }
 
 function wordsOfStoreCall(name: string, prefix: string, args: readonly unknown[]): CallWords {

@@ -47,7 +47,7 @@ export function connectClient<V>(
       answerer = node
     },
     called: (call) => {
-      call.process = run?.name
+      if (run?.isOver === false) call.process = run.name
       course.calls.push(call)
       clientLog?.sent(call.node)
     },

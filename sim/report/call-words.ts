@@ -19,7 +19,7 @@ export interface CallWords {
   /** The other arguments. */
   readonly given: string | undefined
   readonly keys: readonly string[]
-  /** The prefix of the sub-store, which the events of a stream lack. */
+  /** The prefix of the sub-store or merged value, which the events of a stream lack. */
   readonly prefix?: string
 }
 

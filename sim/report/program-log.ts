@@ -29,9 +29,9 @@ export interface StreamLog {
 }
 
 export interface LeaseLog {
-  /** The lease ends after this time, unless `renew` is called before. */
+  /** The lease ends after this time, unless its process resumes before. */
   expireIn(ms: number): void
-  renew(): void
+  resume(): void
   end(wasReleased: boolean): void
 }
 
@@ -138,6 +138,8 @@ export class ClientLog {
   readonly #streams = new Set<OpenSpan>()
   /** The calls that began without a connection, and have not been sent. */
   #unsent: OpenCall[] = []
+  /** When the process resumed after a pause in which a lease had expired. */
+  #lateMs: number | undefined
   #isOver = false
 
   constructor(world: World, add: (event: RecordedEvent) => void, caller: Caller, nodeOf: () => string | undefined) {
@@ -151,6 +153,8 @@ export class ClientLog {
     const when = { atMs: this.#world.nowMs, endedMs: undefined }
     const node = this.#nodeOf() ?? ''
     const call: OpenCall = { kind: 'call', ...when, ...this.#caller, node, words, given, outcome: 'open', keys }
+    const isOfLease = /^(acquire|lead|lease\.release|close)\b/.test(words)
+    if (call.atMs === this.#lateMs && !isOfLease) call.isLate = true
     this.#calls.add(call)
     if (node === '') this.#unsent.push(call)
     this.#add(call)
@@ -206,7 +210,10 @@ export class ClientLog {
     }
     return {
       expireIn: (ms) => endAt(this.#world.nowMs + ms, 'expired'),
-      renew: () => endAt(UNENDED_MS, undefined),
+      resume: () => {
+        if (hasEnded()) this.#lateMs = this.#world.nowMs
+        endAt(UNENDED_MS, undefined)
+      },
       end: (wasReleased) => endAt(this.#world.nowMs, wasReleased ? 'released' : 'lost'),
     }
   }

@@ -38,7 +38,9 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .lease { --c: var(--news); }
 .stream { --c: var(--repair); }
 .call.ok, .span { fill: color-mix(in srgb, var(--c) 18%, var(--panel)); stroke: var(--c); }
+.span.lease { stroke-width: 2; }
 .call.open { stroke: var(--faint); stroke-dasharray: 3 2; }
+.stopped.paused.of-process { fill: color-mix(in srgb, var(--fault) 24%, var(--panel)); }
 .outage { fill: var(--fault); opacity: 0.1; }
 .write { fill: var(--c); stroke: var(--panel); }
 .shown { fill: var(--panel); stroke: var(--c); stroke-width: 1.5; }
@@ -67,6 +69,7 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .sheet text:not(.plain) { stroke: var(--panel); stroke-width: 3.5; stroke-linejoin: round; paint-order: stroke; }
 .sheet text.minor:not(.lit) { fill: var(--soft); }
 .sheet text:is(.violation, .overwritten, .agreed, .cut) { fill: var(--c); font-weight: 600; }
+.sheet text.left { text-anchor: end; }
 .sheet text.failed { fill: var(--c); }
 .sheet text:is(.caller, .remark) { font-weight: 600; }
 .sheet text.node { font-size: 13px; font-weight: 600; }`

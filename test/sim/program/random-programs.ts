@@ -3,8 +3,8 @@
  * the program or the plan causes faults. They assert nothing and expect any call to fail, so only a checker can fail one.
  */
 
-import type { SimulatedCluster, SimulateOptions } from '../../../sim/index.ts'
-import { addNode, stopNode } from '../../../sim/index.ts'
+import type { SimulatedCluster, SimulatedProcess, SimulateOptions } from '../../../sim/index.ts'
+import { addNode, runProcess, stopNode } from '../../../sim/index.ts'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { bytes, type Client, HearsayError, string } from '../../../src/client/index.ts'
 
@@ -166,7 +166,8 @@ const FAULTS: readonly Call[] = [
   },
 ]
 
-export function randomProgram(seed: number): SimulateOptions<SimulatedCluster> {
+/** With `hasProcesses`, each client belongs to a process, which faults also strike. */
+export function randomProgram(seed: number, hasProcesses = false): SimulateOptions<SimulatedCluster> {
   const rng = seededRng(seed)
   const pick = <T>(items: readonly T[], random: () => number = rng): T =>
     items[Math.floor(random() * items.length)] as T
@@ -174,12 +175,13 @@ export function randomProgram(seed: number): SimulateOptions<SimulatedCluster> {
   const someGroups = [PLAIN, AGREED, MERGED, STREAMS, LEASE_CALLS, OPERATIONS].filter(() => rng() < 0.6)
   const groups = someGroups.length > 0 ? someGroups : [PLAIN, AGREED]
   const keys = KEYS.slice(pick([0, 1, 2])).slice(0, pick([1, 2, 5]))
+  const processKinds = hasProcesses ? ['processCrash', 'processPause'] : []
   const hasOwnFaults = rng() < 0.4
   const faults = pick<Pick<SimulateOptions, 'faults' | 'aimFaults'>>([
-    {},
+    hasProcesses ? { faults: processKinds, aimFaults: true } : {},
     { faults: 'all' },
     { faults: 'all', aimFaults: true },
-    { faults: [pick(KINDS), pick(KINDS)], aimFaults: true },
+    { faults: [pick(KINDS), pick(KINDS), ...processKinds], aimFaults: true },
   ])
 
   async function work(
@@ -209,8 +211,16 @@ export function randomProgram(seed: number): SimulateOptions<SimulatedCluster> {
     background: pick([0, 0, 0, 5]),
     ...faults,
     async workload(cluster) {
-      const clients = [1, 2, 3].map(() => work(cluster, 15, groups))
+      const clients = [1, 2, 3].map((number) => {
+        if (!hasProcesses) return work(cluster, 15, groups)
+        return runProcess(cluster, `app${number}`, (own) => work(within(cluster, own), 15, groups))
+      })
       await Promise.all([...clients, work(cluster, hasOwnFaults ? 2 : 0, [FAULTS])])
     },
   }
+}
+
+/** The cluster with the clients and sleeps of a process. */
+function within(cluster: SimulatedCluster, own: SimulatedProcess): SimulatedCluster {
+  return new Proxy(cluster, { get: (_, name) => Reflect.get(own, name) ?? Reflect.get(cluster, name) })
 }

@@ -14,11 +14,12 @@ export type Activity = EventOf<'call' | 'span' | 'note'>
 export interface ActivityLabel {
   /** The event, and its repetitions that follow too closely for labels of their own. */
   readonly events: readonly Activity[]
-  readonly text: string
+  readonly lines: readonly string[]
+  /** The start of the lines, or their end if they are left of the bar, px. */
   readonly x: number
+  /** The row of the bar and of the first line. */
   readonly row: number
-  /** Whether the label lies on its bar. */
-  readonly isInside: boolean
+  readonly side: 'inside' | 'right' | 'left'
 }
 
 export interface CallRows {
@@ -36,18 +37,17 @@ interface Series {
   x1: number
 }
 
-const PADDING_PX = 5
-const LABEL_LETTERS_MAX = 76
+const PADDING_PX = 7
+const LABEL_LETTERS_MAX = 90
+const LINES_MAX = 3
 /** Fewer equal calls keep their own labels, since a retry or a second read may be the bug. */
 const SERIES_CALLS_MIN = 4
-/** Labels for more events than this would hide the few that matter. */
-const LABELLED_MAX = 150
 
 export function endOfActivity(event: Activity): number {
   return event.kind === 'span' ? event.untilMs : event.kind === 'call' ? (event.endedMs ?? event.atMs) : event.atMs
 }
 
-/** `events` are in order of time. Leases and streams get the first rows, so that they never lack a label. */
+/** `events` are in order of time. Leases and streams get the first rows, so that calls never take their room. */
 export function callRows(events: readonly Activity[], scale: TimeScale, rowsMax: number): CallRows {
   const spans = seriesOf(
     events.filter(({ kind }) => kind === 'span'),
@@ -58,7 +58,7 @@ export function callRows(events: readonly Activity[], scale: TimeScale, rowsMax:
     scale,
   )
   const ofSpans = arrange(spans, scale, 0, rowsMax)
-  const ofCalls = arrange(calls, scale, rowCountOf(ofSpans), calls.length > LABELLED_MAX ? 0 : rowsMax)
+  const ofCalls = arrange(calls, scale, rowCountOf(ofSpans), rowsMax)
   const labels = [...ofSpans, ...ofCalls]
   const rows = new Map(labels.flatMap(({ events, row }) => events.map((event) => [event, row] as const)))
   const labelledRows = rowCountOf(labels)
@@ -70,7 +70,7 @@ export function callRows(events: readonly Activity[], scale: TimeScale, rowsMax:
 }
 
 function rowCountOf(labels: readonly ActivityLabel[]): number {
-  return labels.reduce((count, { row }) => Math.max(count, row + 1), 0)
+  return labels.reduce((count, { row, lines }) => Math.max(count, row + lines.length), 0)
 }
 
 /** Joins equal calls, such as those of a loop that polls, while each begins within the label of the previous one. */
@@ -104,32 +104,50 @@ function arrange(all: readonly Series[], scale: TimeScale, firstRow: number, row
   /** Row → the right edge of its last bar and label, px. */
   const edges: number[] = []
   const labels: ActivityLabel[] = []
-  for (const series of all) {
-    const { events, x0, x1 } = series
-    const { text, x, isInside } = labelOf(series, scale)
-    const isFree = (edge: number): boolean => edge <= Math.min(x0, x)
-    // While the label of the previous call is in the way, go down, so that a staircase reads from top to bottom.
-    const previous = (labels.at(-1)?.row ?? firstRow) - firstRow
-    const below = isFree(edges[previous] ?? 0) ? 0 : previous + 1
-    const order = Array.from({ length: rowsMax }, (_, step) => (below + step) % rowsMax)
-    const row = order.find((one) => isFree(edges[one] ?? 0))
+  let lastRow = 0
+  for (const series of rowsMax === 0 ? [] : all) {
+    const { lines, x, side } = labelOf(series, scale)
+    const labelPx = Math.max(...lines.map(widthOf))
+    const leftX = side === 'left' ? x - labelPx : series.x0
+    const rightX = side === 'right' ? x + labelPx : series.x1
+    const isFree = (row: number): boolean => (edges[row] ?? Number.NEGATIVE_INFINITY) <= leftX
+    const hasRoom = (row: number): boolean => row + lines.length <= rowsMax && lines.every((_, at) => isFree(row + at))
+    // While the previous label is in the way, go down, so that a staircase reads from top to bottom.
+    const below = isFree(lastRow) ? 0 : lastRow + 1
+    const row = Array.from({ length: rowsMax }, (_, step) => (below + step) % rowsMax).find(hasRoom)
     if (row === undefined) continue
-    edges[row] = Math.max(x1, x + widthOf(text)) + PADDING_PX
-    labels.push({ events, text, x, row: firstRow + row, isInside })
+    lastRow = row + lines.length - 1
+    for (let taken = row; taken <= lastRow; taken++) edges[taken] = rightX + PADDING_PX
+    labels.push({ events: series.events, lines, x, side, row: firstRow + row })
   }
   return labels
 }
 
-/** The label lies on a bar that is long enough, and otherwise on the side with room for it. */
-function labelOf({ events, text: whole, x0, x1 }: Series, { width }: TimeScale): Omit<ActivityLabel, 'events' | 'row'> {
-  const times = events.length > 1 ? ` (${events.length} times)` : ''
-  const fitted = (roomPx: number): string => {
-    const letters = Math.min(Math.floor(roomPx / LETTER_PX) - 1, LABEL_LETTERS_MAX) - times.length
-    return (whole.length > letters ? `${whole.slice(0, letters - 1)}…` : whole) + times
+/** The label lies on a bar that is long enough. Otherwise it is beside the bar, on several lines if neither side has room. */
+function labelOf(series: Series, { width }: TimeScale): Pick<ActivityLabel, 'lines' | 'x' | 'side'> {
+  const { events, x0, x1 } = series
+  const whole = series.text.length > LABEL_LETTERS_MAX ? `${series.text.slice(0, LABEL_LETTERS_MAX)}…` : series.text
+  const text = events.length > 1 ? `${whole} (${events.length} times)` : whole
+  const places = [
+    { side: 'inside', x: x0 + PADDING_PX, roomPx: x1 - x0 - PADDING_PX },
+    { side: 'right', x: x1 + PADDING_PX, roomPx: width - x1 - PADDING_PX },
+    { side: 'left', x: x0 - PADDING_PX, roomPx: x0 - PADDING_PX },
+  ] as const
+  // The bars of a series would show through its label.
+  const fits = ({ side, roomPx }: (typeof places)[number]): boolean =>
+    roomPx >= widthOf(text) && (side !== 'inside' || events.length === 1)
+  const { side, x, roomPx } = places.find(fits) ?? places.reduce((a, b) => (b.roomPx > a.roomPx ? b : a))
+  return { lines: wrapped(text, Math.max(Math.floor(roomPx / LETTER_PX) - 1, 2)), x, side }
+}
+
+function wrapped(text: string, letters: number): string[] {
+  const lines: string[] = []
+  let rest = text
+  while (rest.length > letters && lines.length < LINES_MAX - 1) {
+    const space = rest.lastIndexOf(' ', letters)
+    const end = space > letters / 3 ? space : letters
+    lines.push(rest.slice(0, end))
+    rest = rest.slice(end).trimStart()
   }
-  const text = fitted(width - PADDING_PX)
-  const labelPx = widthOf(text)
-  if (events.length === 1 && labelPx + PADDING_PX <= x1 - x0) return { text, x: x0 + PADDING_PX, isInside: true }
-  if (x1 + PADDING_PX + labelPx <= width) return { text, x: x1 + PADDING_PX, isInside: false }
-  return { text, x: Math.max(x0 - labelPx - 1, 2), isInside: false }
+  return [...lines, rest.length > letters ? `${rest.slice(0, letters - 1)}…` : rest]
 }

@@ -5,7 +5,7 @@
 
 import { getOrInsert } from '../../../get-or-insert.ts'
 import type { RecordedEvent, Recording } from '../../../history/recording.ts'
-import { type Activity, type CallRows, callRows } from './call-rows.ts'
+import { type Activity, type CallRows, callRows, endOfActivity } from './call-rows.ts'
 import type { FaultRows } from './fault-rows.ts'
 import type { TimeScale } from './time-scale.ts'
 
@@ -28,6 +28,8 @@ export interface CallerLane {
   readonly name: string
   readonly kind: 'process' | 'client' | 'remarks'
   readonly isOfProgram: boolean
+  /** The nodes that have answered its calls. */
+  readonly nodes: Set<string>
   top: number
   /** It never shrinks, so that the lanes stay in place while the user zooms in. */
   rowCount: number
@@ -36,8 +38,11 @@ export interface CallerLane {
 export const CALL_ROW_PX = 16
 /** The lanes share this many rows for calls, but each may have at least `LANE_ROWS_LEAST`. */
 const CALL_ROWS = 60
-const LANE_ROWS_LEAST = 2
-const LANE_ROWS_MOST = 20
+const LANE_ROWS_LEAST = 6
+const LANE_ROWS_MOST = 24
+/** The simulator's own clients make too many calls for a staircase, and get labels only when the user zooms in. */
+const PLANNED_ROWS_MOST = 2
+const PLANNED_LABELS_MOST = 20
 export const AXIS_PX = 33
 export const FAULT_ROW_PX = 20
 /** The height of the strip that shows whether the nodes agree, with its label, px. */
@@ -75,6 +80,8 @@ export class Lanes {
     }
     const ofProgram = new Set(run.program?.clients)
     for (const name of run.clients) getOrInsert(this.#clients, name, () => newLane(name, 'client', ofProgram.has(name)))
+    for (const event of run.events)
+      if (event.kind === 'call' && event.node !== '') this.laneOf(event)?.nodes.add(event.node)
     const remarks = run.events.some((event) => 'remark' in event) ? [this.#remarks] : []
     this.callers = [...new Set([...this.#userProcesses.values(), ...this.#clients.values(), ...remarks])]
     this.processes = new Map(run.nodes.map((name) => [name, stretchesOf(run, name)]))
@@ -98,15 +105,17 @@ export class Lanes {
 
   #arrangeCalls(events: readonly RecordedEvent[], scale: TimeScale): void {
     const byLane = new Map(this.shownCallers.map((lane) => [lane, [] as Activity[]]))
-    for (const event of events) {
-      const lane = isActivity(event) ? this.laneOf(event) : undefined
-      if (lane !== undefined) byLane.get(lane)?.push(event as Activity)
+    for (const event of events.filter(isActivity)) {
+      const lane = this.laneOf(event)
+      const isInWindow = scale.visible(event.atMs, endOfActivity(event)) !== undefined
+      if (lane !== undefined && isInWindow) byLane.get(lane)?.push(event)
     }
     const share = Math.floor(CALL_ROWS / byLane.size)
     const rowsMax = Math.min(Math.max(share, LANE_ROWS_LEAST), LANE_ROWS_MOST)
-    // The simulator's own clients make too many calls for a staircase.
-    const arrange = (lane: CallerLane, own: Activity[]): CallRows =>
-      callRows(own, scale, lane.isOfProgram ? rowsMax : LANE_ROWS_LEAST)
+    const arrange = (lane: CallerLane, own: readonly Activity[]): CallRows => {
+      const plannedRows = own.length > PLANNED_LABELS_MOST ? 0 : PLANNED_ROWS_MOST
+      return callRows(own, scale, lane.isOfProgram ? rowsMax : plannedRows)
+    }
     this.calls = new Map([...byLane].map(([lane, own]) => [lane, arrange(lane, own)]))
     for (const [lane, { count }] of this.calls) lane.rowCount = Math.max(lane.rowCount, count)
   }
@@ -202,7 +211,7 @@ export class Lanes {
 }
 
 function newLane(name: string, kind: CallerLane['kind'], isOfProgram: boolean): CallerLane {
-  return { name, kind, isOfProgram, top: 0, rowCount: 1 }
+  return { name, kind, isOfProgram, nodes: new Set(), top: 0, rowCount: 1 }
 }
 
 function headRowsOf({ kind }: CallerLane): number {

@@ -8,8 +8,8 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { RecordedEvent } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { faultRows, widthOf } from '../board/fault-rows.ts'
-import { AXIS_PX } from '../board/lanes.ts'
+import { faultRows } from '../board/fault-rows.ts'
+import { AXIS_PX, type CallerLane } from '../board/lanes.ts'
 import { arrowed, inSeconds, pageLineOf } from '../board/words.ts'
 import { shadeFault } from '../drawing/draw-ground.ts'
 import { pictureOf, svgOf } from '../drawing/picture.tsx'
@@ -22,6 +22,7 @@ const LEAST_PX = 330
 /** The least width of the column with the names of the lanes, and its margin on the right, px. */
 const NAMES_PX = 52
 const NAMES_MARGIN_PX = 8
+const NAME_LETTER_PX = 6.8
 const NAME_LETTERS_MOST = 12
 
 export function Stage({ board }: { readonly board: Board }): JSX.Element {
@@ -42,16 +43,20 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
     return pictureOf(board)
   }, [board.visible, scale.fromMs, scale.toMs, width])
   const names = new Sheet()
-  const namesPx = lanes.callers.reduce(
-    (px, { name }) => Math.max(px, widthOf(shortName(name)) * 1.1 + NAMES_MARGIN_PX),
-    NAMES_PX,
+  const letters = lanes.callers.reduce(
+    (most, lane) => Math.max(most, ...namesOf(lane).map((name = '') => name.length)),
+    0,
   )
+  const namesPx = Math.max(letters * NAME_LETTER_PX + 2 * NAMES_MARGIN_PX, NAMES_PX)
   const namesX = namesPx - NAMES_MARGIN_PX
   if (lanes.faultRows > 0) names.label('minor', 'faults', namesX, lanes.faultY(0))
   names.label('minor', 'data', namesX, lanes.agreementY)
   for (const name of board.run.nodes) names.place('node', name, namesX, lanes.y(name))
-  for (const lane of lanes.shownCallers)
-    names.place(lane.kind === 'process' ? 'caller' : 'minor', shortName(lane.name), namesX, lanes.headY(lane))
+  for (const lane of lanes.shownCallers) {
+    const [name, node] = namesOf(lane)
+    names.place(lane.kind === 'process' ? 'caller' : 'minor', name, namesX, lanes.headY(lane))
+    if (node !== undefined) names.place('minor', node, namesX, lanes.rowY(lane, 0))
+  }
   return (
     <div id="stage">
       <svg id="names" width={namesPx} height={lanes.height} aria-hidden="true">
@@ -74,6 +79,13 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
       </div>
     </div>
   )
+}
+
+/** A lane also names its node, if it has used only one. A process has a second row for that. */
+function namesOf({ name, kind, nodes, isOfProgram }: CallerLane): readonly [name: string, node?: string] {
+  const [node] = nodes
+  if (nodes.size !== 1 || !isOfProgram) return [shortName(name)]
+  return kind === 'process' ? [shortName(name), `at ${node}`] : [`${name} at ${node}`]
 }
 
 /** Names often differ only in a number at their end. */

@@ -4,7 +4,7 @@
  */
 
 import type { Board } from '../board/board.ts'
-import type { Activity } from '../board/call-rows.ts'
+import type { Activity, ActivityLabel } from '../board/call-rows.ts'
 import { CALL_ROW_PX } from '../board/lanes.ts'
 import { counted } from '../board/words.ts'
 import { box, disc, flag, type Sheet } from './sheet.ts'
@@ -15,15 +15,19 @@ export function drawCalls(sheet: Sheet, board: Board): void {
   const { lanes } = board
   for (const [lane, { labels, rows, omitted, count }] of lanes.calls) {
     for (const event of rows.keys()) drawActivity(sheet, board, event)
-    for (const { events, text, x, row, isInside } of labels) {
-      const [first] = events
-      const hasFailed = first?.kind === 'call' && (first.outcome === 'failed' || first.outcome === 'maybe')
-      const looks = [isInside ? 'plain' : '', hasFailed ? 'failed' : '', first?.kind === 'note' ? 'remark' : '']
-      sheet.place(looks.join(' '), text, x, lanes.rowY(lane, row))
-    }
+    for (const label of labels)
+      for (const [at, line] of label.lines.entries())
+        sheet.place(lookOf(label), line, label.x, lanes.rowY(lane, label.row + at))
     if (omitted > 0 && labels.length > 0)
       sheet.place('minor', `${counted(omitted, 'more call')}: zoom in, or see the list`, 8, lanes.rowY(lane, count - 1))
   }
+}
+
+function lookOf({ events: [event], side }: ActivityLabel): string {
+  const isAlarming = event?.kind === 'call' && (event.outcome === 'failed' || event.outcome === 'maybe' || event.isLate)
+  return [side === 'inside' ? 'plain' : side, isAlarming && 'failed', event?.kind === 'note' && 'remark']
+    .filter(Boolean)
+    .join(' ')
 }
 
 function drawActivity(sheet: Sheet, board: Board, event: Activity): void {

@@ -7,6 +7,7 @@ import type { Board } from '../board/board.ts'
 import { drawAgreement } from './draw-agreement.ts'
 import { drawCalls } from './draw-calls.ts'
 import { drawGround } from './draw-ground.ts'
+import { drawLifelines } from './draw-lifelines.ts'
 import { drawLosses, drawMarks, drawRibbons } from './draw-marks.ts'
 import { drawArrows, drawDensity } from './draw-messages.ts'
 import { eventsInWindow } from './in-window.ts'
@@ -16,6 +17,7 @@ export function pictureOf(board: Board): JSX.Element {
   const sheet = new Sheet()
   const { frames, litFrames, marks, litMarks, hasArrows } = eventsInWindow(board)
   drawGround(sheet, board)
+  drawLifelines(sheet, board)
   drawAgreement(sheet, board)
   if (hasArrows) drawArrows(sheet, board, frames, false)
   else drawDensity(sheet, board, frames)
