@@ -1,6 +1,6 @@
 /** What a program has done when, and whether it has continued after its workload had returned. */
 
-import type { ProcessFault } from '../faults/process/user-processes.ts'
+import type { ProcessFault } from '../faults/node/user-processes.ts'
 import type { World } from '../time/world.ts'
 import type { ProgramCall } from './program-calls.ts'
 

@@ -64,8 +64,13 @@ describe('the calls of a program', () => {
     expect(result.trace().match(new RegExp(`c1 at n1 +${line}`, 'gm'))).toHaveLength(1)
   })
 
-  it('stay out of the history, which has only five writes and a plain get', () => {
-    expect(result.calls).toBe(6)
+  it('stay out of the history, except for writes and plain gets', async () => {
+    const { calls } = await run(async (cluster) => {
+      const kv = cluster.connect('n1')
+      await Promise.all([kv.get('k', { agree: true }), kv.scan().toArray(), kv.map('m').entries(), kv.publish('c', 1)])
+      await Promise.all([kv.watch().next(), kv.acquire('job'), kv.put('k', 1), kv.get('k')])
+    })
+    expect(calls).toBe(2)
   })
 
   it('are followed by its remark', () => {

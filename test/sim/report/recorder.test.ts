@@ -31,9 +31,9 @@ describe('the recording of a program that writes on both sides of a partition', 
     expect([...outcome.writes].map(({ node }) => node)).toEqual(['n1', 'n3', 'n3'])
   })
 
-  it('calls an addition to a counter a change', () => {
+  it('names an addition to a counter as the program has called it', () => {
     const calls = run.events.filter((event) => event.kind === 'call').map(({ words }) => words)
-    expect(calls).toContain('change visits')
+    expect(calls).toContain('counter.add visits')
   })
 
   it('has the lost update once, with both values', () => {
