@@ -11,6 +11,7 @@ import { getOrInsert } from '../get-or-insert.ts'
 import type { Plan } from '../plan/plan.ts'
 import { nodeNames } from '../plan/swarm.ts'
 import { World } from '../time/world.ts'
+import { AimedOutages } from './aimed-outages.ts'
 import type { Spell } from './course.ts'
 import type { ProgramCall } from './program-calls.ts'
 
@@ -23,16 +24,6 @@ const SINGLE_KIND_SHARE = 0.4
 const LAST_MS = 100
 /** Among many kinds, those of processes would rarely be picked. So this share of the seeds begins with one of them. */
 const PROCESS_FIRST_SHARE = 0.5
-/** Shorter than the delay of any frame. */
-const INSTANT_MS = 0.001
-
-/** A call or a sleep of a process, or its whole run. */
-interface Activity {
-  readonly process: string
-  readonly verb: string
-  readonly beganMs: number
-  readonly endedMs: number | undefined
-}
 
 /** Returns no faults if the program has made no call and started no process in time. */
 export function aimFaults(
@@ -41,23 +32,20 @@ export function aimFaults(
   calls: readonly ProgramCall[],
   spells: readonly Spell[] = [],
 ): Fault[] {
-  const lastMs = plan.lengthMs - LAST_MS
-  const timely = calls.filter(({ sentMs }) => sentMs < lastMs)
-  const groups = grouped(timely, ({ node, verb }) => `${node} ${verb}`)
-  const activities = [...timely.flatMap(activityOf), ...spells.filter(({ beganMs }) => beganMs < lastMs)]
-  const ofProcesses = grouped(activities, ({ process, verb }) => `${verb} of ${process}`)
-  const hasTarget = (kind: string): boolean => (PROCESS_KINDS.includes(kind) ? ofProcesses : groups).length > 0
+  const groups = similarCalls(calls.filter(({ sentMs }) => sentMs < plan.lengthMs - LAST_MS))
+  const outages = new AimedOutages(plan, plan.lengthMs - LAST_MS, calls, spells)
+  const hasTarget = (kind: string): boolean => (PROCESS_KINDS.includes(kind) ? outages.hasTarget : groups.length > 0)
   const rng = new World(plan.seed).rng('aimed faults')
   const faults: Fault[] = []
   const kindCount = rng() < SINGLE_KIND_SHARE ? 1 : KINDS_MAX
   for (const kind of inRandomOrder(rng, [...new Set(kinds)].filter(hasTarget)).slice(0, kindCount)) {
     const strikes = Math.min(familyOf(kind).strikesMax ?? STRIKES_MAX, 1 + Math.floor(rng() * STRIKES_MAX))
     for (let strike = 0; strike < strikes; strike++) {
-      if (PROCESS_KINDS.includes(kind)) faults.push(faultDuring(anyOf(rng, anyOf(rng, ofProcesses)), kind, plan, rng))
+      if (PROCESS_KINDS.includes(kind)) outages.add(kind, rng)
       else faults.push(faultAt(anyOf(rng, anyOf(rng, groups)), kind, plan, rng))
     }
   }
-  return faults
+  return [...faults, ...outages.faults]
 }
 
 function inRandomOrder(rng: Rng, kinds: readonly string[]): readonly string[] {
@@ -67,24 +55,11 @@ function inRandomOrder(rng: Rng, kinds: readonly string[]): readonly string[] {
   return isRare && rng() < PROCESS_FIRST_SHARE ? [...new Set([first, ...order])] : order
 }
 
-function activityOf({ process, verb, sentMs, endedMs }: ProgramCall): Activity[] {
-  return process === undefined ? [] : [{ process, verb, beganMs: sentMs, endedMs }]
-}
-
 /** Each group is as likely a target as any other, so that a loop that polls does not draw the faults away from one write. */
-function grouped<Target>(targets: readonly Target[], groupOf: (target: Target) => string): readonly Target[][] {
-  const groups = new Map<string, Target[]>()
-  for (const target of targets) getOrInsert(groups, groupOf(target), () => []).push(target)
+function similarCalls(calls: readonly ProgramCall[]): readonly (readonly ProgramCall[])[] {
+  const groups = new Map<string, ProgramCall[]>()
+  for (const call of calls) getOrInsert(groups, `${call.node} ${call.verb}`, () => []).push(call)
   return [...groups.values()]
-}
-
-/** Strikes before the request of a call reaches its node, just before its answer arrives, or at any time between. */
-function faultDuring({ process, beganMs, endedMs }: Activity, kind: string, plan: Plan, rng: Rng): Fault {
-  const firstMs = beganMs + INSTANT_MS
-  const lastMs = Math.max(firstMs, Math.min(endedMs ?? plan.lengthMs, plan.lengthMs - LAST_MS) - INSTANT_MS)
-  const atMs = anyOf(rng, [firstMs, lastMs, between(rng, firstMs, lastMs)])
-  const drawn = familyOf(kind).draw(rng, { names: [], fsync: plan.fsync, processes: [process] })
-  return { kind, atMs, ...drawn, forMs: Math.min(drawn.forMs, Math.floor(plan.lengthMs - atMs)) } as Fault
 }
 
 /** A fault of one node strikes the node of the call before its answer. Any other begins as the request is sent. */

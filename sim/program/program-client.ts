@@ -47,7 +47,9 @@ export function connectClient<V>(
       answerer = node
     },
     called: (call) => {
-      if (run?.isOver === false) call.process = run.name
+      // The goodbye of a process is no call of the program.
+      if (run?.isOver) return
+      call.process = run?.name
       course.calls.push(call)
       clientLog?.sent(call.node)
     },

@@ -1,6 +1,7 @@
 /** Aimed faults begin during calls, and form a valid plan. */
 
 import { expect, it } from 'vitest'
+import type { Fault } from '../../../sim/faults/index.ts'
 import { cutsNothing } from '../../../sim/faults/network/partitions.ts'
 import { checkPlan } from '../../../sim/plan/plan-text.ts'
 import { aimFaults } from '../../../sim/program/aimed-faults.ts'
@@ -46,6 +47,15 @@ it('aims at a single write as often as at all reads of a loop', () => {
   const polls = Array.from({ length: 100 }, (_, at) => call('get', 'n1', 2_000 + at * 10))
   const faults = SEEDS.flatMap((seed) => aimed(seed, ['partition'], [call('put', 'n1', 1_000), ...polls]))
   expect(faults.filter(({ atMs }) => atMs === 1_000).length / faults.length).toBeGreaterThan(1 / 3)
+})
+
+it('strikes the last step of a process first as often as its first step, and never while it is down', () => {
+  const steps = [call('get', 'n1', 1_000), call('put', 'n1', 2_000)].map((one) => ({ ...one, process: 'worker' }))
+  const ofSeeds = SEEDS.map((seed) => aimed(seed, ['processCrash', 'processPause'], steps) as readonly Fault[])
+  expect(ofSeeds.filter(([first]) => (first?.atMs ?? 0) >= 2_000).length / SEEDS.length).toBeGreaterThan(1 / 3)
+  for (const faults of ofSeeds)
+    for (const [at, { atMs, forMs }] of faults.entries())
+      expect(faults[at + 1]?.atMs ?? Infinity).toBeGreaterThanOrEqual(atMs + forMs)
 })
 
 it.each<object>([
