@@ -17,17 +17,23 @@ export interface TimedCall {
 }
 
 /** For example `put seat/7 (c1 at n1), get seat/7 (c2 at n3)`. Calls at the nodes of the fault come first. */
-export function metCalls(fault: EventOf<'fault'>, calls: readonly TimedCall[]): string {
-  const { atMs, untilMs, nodes, process } = fault
+export function metCalls({ atMs, untilMs, nodes }: EventOf<'fault'>, calls: readonly TimedCall[]): string {
   const wasUnderWay = ({ sentMs, endedMs = Number.POSITIVE_INFINITY }: TimedCall): boolean =>
     sentMs <= untilMs && endedMs > atMs
   const isStruck = ({ node, client }: TimedCall): boolean => nodes.includes(node) || nodes.includes(client)
-  // The crash of a process ends its calls, and their successors belong to the next run.
-  const wasInterrupted = (call: TimedCall): boolean =>
-    call.process === process && call.sentMs <= atMs && (call.endedMs ?? atMs) >= atMs
-  const met = calls.filter(process === undefined ? wasUnderWay : wasInterrupted)
+  const met = calls.filter(wasUnderWay)
   const ordered = [...met.filter(isStruck), ...met.filter((call) => !isStruck(call))]
-  const distinct = [...new Set(ordered.map(wordsOf))]
+  return listOf(ordered.map(wordsOf))
+}
+
+/** The calls that the crash or pause of a process has interrupted. */
+export function interruptedCalls({ atMs, process }: EventOf<'fault'>, calls: readonly EventOf<'call'>[]): string {
+  const wasUnderWay = (call: EventOf<'call'>): boolean => call.atMs <= atMs && (call.endedMs ?? atMs) >= atMs
+  return listOf(calls.filter((call) => call.process === process && wasUnderWay(call)).map(({ words }) => words))
+}
+
+function listOf(calls: readonly string[]): string {
+  const distinct = [...new Set(calls)]
   if (distinct.length === 0) return 'no call'
   const listed = distinct.slice(0, LISTED_CALLS_MAX).join(', ')
   return distinct.length > LISTED_CALLS_MAX ? `${listed} and ${distinct.length - LISTED_CALLS_MAX} more` : listed
