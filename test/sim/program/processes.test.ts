@@ -1,7 +1,7 @@
 /** A process of a program starts again after a crash, continues after a pause, and ends with its `main`. */
 
 import { expect, it } from 'vitest'
-import { runProcess } from '../../../sim/index.ts'
+import { runProcess, type SimulatedProcess } from '../../../sim/index.ts'
 import { holds } from './simulate-setup.ts'
 
 const SHORT = { nodes: 1, seconds: 1 }
@@ -72,6 +72,20 @@ it('rejects with the error of main, and closes the clients', async () => {
       })
       await expect(done).rejects.toBe(error)
       await expect(kv.get('k')).rejects.toMatchObject({ code: 'ERR_CLOSED' })
+    },
+  })
+})
+
+it('lets a helper take the same functions from the cluster as from a process', async () => {
+  const timeOfWrite = async ({ connect, sleep, now }: SimulatedProcess): Promise<number> => {
+    await connect().put('k', 1)
+    await sleep(10)
+    return now()
+  }
+  await holds({
+    ...SHORT,
+    async workload(cluster) {
+      expect(await timeOfWrite(cluster)).toBeLessThan(await runProcess(cluster, 'worker', timeOfWrite))
     },
   })
 })

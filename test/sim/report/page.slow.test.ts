@@ -10,6 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Chromium, findChromium } from '../../../scripts/support/chromium.ts'
 import { simulate, simulateQuietly } from '../../../sim/program/simulate.ts'
+import { runProcess } from '../../../sim/program/user-processes.ts'
 import { renderReport } from '../../../sim/report/page.ts'
 import { drawRecording, writeOnBothSides } from './sample-recording.ts'
 
@@ -253,6 +254,29 @@ describe.runIf(file !== undefined)('the report page', () => {
     expect(await text('#faults .met')).toBe('meets put seat (c1 at n1)')
     expect(await text('.warning')).toContain('is cut short')
     expect(await browser.evaluate('document.documentElement.scrollWidth')).toBe(390)
+  })
+
+  it('draws a process with its pause, its lease and its calls, whole and within the width of a phone', async () => {
+    const result = await simulate({
+      likeLocal: true,
+      seconds: 8,
+      faults: [{ kind: 'processPause', atMs: 2_500, forMs: 4_000, process: 'leader' }],
+      workload: (cluster) =>
+        runProcess(cluster, 'leader', async ({ connect, sleep }) => {
+          const kv = connect('n1')
+          await kv.acquire('job', { leaseMs: 2_000 })
+          await sleep(2_000)
+          await kv.put('k', 1)
+        }),
+    })
+    await open(result.report(), 390)
+    const labels = (id: string): Promise<string> =>
+      browser.evaluate(`[...document.querySelectorAll('#${id} text')].map((one) => one.textContent).join(' ')`)
+    expect(await labels('names')).toContain('leader at n1')
+    expect(await labels('picture')).toMatch(
+      /paused.*lease job, token \d+, then expired.*after its lease expired: put k 1/,
+    )
+    expect(await browser.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390)
   })
 
   it('has logged no error', () => {
