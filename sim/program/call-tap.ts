@@ -13,6 +13,7 @@ import { type CallWords, eventWords, itemsForm, shortForm, wordsOfCall } from '.
 import type { ClientLog, LoggedCall, StreamLog } from '../report/program-log.ts'
 import { ClientGate } from './client-gate.ts'
 import type { MainRun } from './main-run.ts'
+import { atCallSite } from './promise-tap.ts'
 
 const MERGED_CALLS: Readonly<Record<string, object>> = {
   counter: COUNTER_CALLS,
@@ -124,7 +125,6 @@ export class CallTap {
     return this.#tapPromise(name, returned as Promise<unknown>, call)
   }
 
-  /** Returns a derived promise, so that a rejection which the program ignores is still unhandled. */
   #tapPromise(name: string, promise: Promise<unknown>, call: LoggedCall): Promise<unknown> {
     const tapped: Promise<unknown> = this.#gate.call(
       promise,
@@ -269,6 +269,6 @@ function replace(owner: object, name: string, wrapper: (args: unknown[], invoke:
   const method = Reflect.get(owner, name)
   if (typeof method !== 'function') return
   const apply = (_: unknown, self: unknown, args: unknown[]): unknown =>
-    wrapper(args, (given) => Reflect.apply(method, self, given))
+    atCallSite(apply, () => wrapper(args, (given) => Reflect.apply(method, self, given)))
   Object.defineProperty(owner, name, { value: new Proxy(method, { apply }), writable: true, configurable: true })
 }

@@ -1,11 +1,12 @@
 /**
  * Keeps a client from waking a process that has crashed or is paused. Its timers and links are stopped already, but a client
  * also reacts to the outside world, as when the workload aborts a signal or reads `isHeld`, and it has queued events. For a
- * client without a process, everything passes.
+ * client without a process, everything passes as it is.
  */
 
 import type { Mirror } from '../../src/client/store/store.ts'
 import type { MainRun } from './main-run.ts'
+import { tapPromise } from './promise-tap.ts'
 
 type Listener<T> = (value: T) => void
 
@@ -76,6 +77,10 @@ export class ClientGate {
     resolved: Listener<T> | undefined,
     rejected: Listener<unknown> | undefined,
   ): Promise<T> {
+    if (this.#run === undefined) {
+      tapPromise(promise, resolved, rejected)
+      return promise
+    }
     const deliver = (outcome: () => T): T | Promise<T> =>
       isDropped() ? new Promise(() => {}) : this.#whenRunning(outcome)
     return promise.then(
