@@ -44,9 +44,11 @@ export class CallTap {
   readonly #log: ClientLog
   readonly #run: MainRun | undefined
   readonly #gate: ClientGate
+  readonly #used: () => void
 
-  /** `run` is the process that owns the client, if any. */
-  constructor(log: ClientLog, run: MainRun | undefined) {
+  /** `run` is the process that owns the client, if any. `used` runs before each call. */
+  constructor(log: ClientLog, run: MainRun | undefined, used: () => void) {
+    this.#used = used
     this.#log = log
     this.#run = run
     this.#gate = new ClientGate(run)
@@ -106,6 +108,7 @@ export class CallTap {
   }
 
   #call(name: string, words: CallWords, args: unknown[], invoke: Invoke): unknown {
+    this.#used()
     const call = this.#log.begin(words)
     let returned: unknown
     try {

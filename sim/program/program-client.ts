@@ -28,12 +28,14 @@ interface Surroundings {
   readonly after: After
   /** Runs before the client receives each event of a link. */
   heard(): void
+  /** Runs before each call that the program makes. */
+  used(): void
 }
 
 export function connectClient<V>(
   { place, nodes, isLone, run }: Wanted,
   options: ConnectOptions<V> | undefined,
-  { simulation, course, log, after: afterInProgram, heard }: Surroundings,
+  { simulation, course, log, after: afterInProgram, heard, used }: Surroundings,
 ): Client<V> {
   const { world, network, hasUserProgram } = simulation
   if (hasUserProgram) network.sideless.add(place)
@@ -73,7 +75,7 @@ export function connectClient<V>(
     options,
   )
   tapReads(client, place, observed, () => answerer)
-  if (clientLog !== undefined) new CallTap(clientLog, run).attach(client)
+  if (clientLog !== undefined) new CallTap(clientLog, run, used).attach(client)
   const follow = (state: MainRun['state']): void => {
     if (state === 'crashed') tapped.abandon()
     if (run?.isOver) clientLog?.abandon(state === 'crashed' ? 'crash' : 'exit')

@@ -61,7 +61,7 @@ const WAITS: Record<string, (waiter: Waiter) => Promise<unknown>> = {
 async function wokenBy(outage: 'crash' | 'pause'): Promise<{ during: string[]; after: string[] }> {
   const woken: string[] = []
   let during: string[] = []
-  await holds({
+  const { warnings } = await holds({
     ...LOCAL,
     async workload(cluster) {
       const other = cluster.connect('n2')
@@ -89,6 +89,7 @@ async function wokenBy(outage: 'crash' | 'pause'): Promise<{ during: string[]; a
       await cluster.sleep(2_000)
     },
   })
+  expect(warnings.join()).not.toContain('has continued')
   return { during, after: woken.toSorted() }
 }
 
@@ -178,6 +179,22 @@ describe('a crash', () => {
       },
     })
     expect(isSettled).toBe(false)
+    expect(warnings).toEqual([expect.stringContaining('worker has continued after its crash')])
+  })
+
+  it('is warned of if main then calls a client, which never answers', async () => {
+    const { warnings } = await simulateQuietly({
+      ...LOCAL,
+      async workload(cluster) {
+        void runProcess(cluster, 'worker', async ({ connect }) => {
+          const kv = connect('n1')
+          await cluster.sleep(100)
+          await kv.put('sent', true)
+        })
+        cluster.crash('worker')
+        await cluster.sleep(1_000)
+      },
+    })
     expect(warnings).toEqual([expect.stringContaining('worker has continued after its crash')])
   })
 
