@@ -189,11 +189,11 @@ export class CallTap {
     tapEnd(stream, log)
     this.#gate.property(stream, 'ready')
     replace(stream, 'next', (args, invoke) =>
-      this.#gate.stream(invoke(args) as Promise<IteratorResult<unknown>>, read, log.close),
+      this.#gate.call(invoke(args) as Promise<IteratorResult<unknown>>, read, log.close),
     )
     replace(stream, 'return', (args, invoke) => {
       log.close()
-      return this.#gate.stream(invoke(args) as Promise<unknown>)
+      return this.#gate.call(invoke(args) as Promise<unknown>)
     })
     return stream
   }

@@ -1,7 +1,7 @@
 /**
- * Keeps a client from waking a process that has crashed or is paused. Its timers and links are stopped already, but a client
- * also reacts to the outside world, as when the workload aborts a signal or reads `isHeld`, and it has queued events. For a
- * client without a process, everything passes as it is.
+ * Keeps a client from waking a process that has crashed, is paused or has ended. Stopping its timers and links is not enough:
+ * a client also reacts to the outside world, as when the workload aborts a signal or reads `isHeld`, and it has queued events.
+ * For a client without a process, everything passes as it is.
  */
 
 import type { Mirror } from '../../src/client/store/store.ts'
@@ -19,17 +19,29 @@ export class ClientGate {
 
   /**
    * Settles like `promise`, right after its listener has run. If `main` ends first, it never settles: closing the client
-   * would otherwise reject it in code that no longer expects to run.
+   * would otherwise wake code that no longer expects to run, and whose next call fails.
    */
   call<T>(promise: Promise<T>, resolved?: Listener<T>, rejected?: Listener<unknown>): Promise<T> {
-    const stateBefore = this.#run?.state
+    if (this.#run === undefined) {
+      tapPromise(promise, resolved, rejected)
+      return promise
+    }
+    const stateBefore = this.#run.state
     const isLeftBehind = (): boolean => stateBefore !== 'exited' && this.#run?.state === 'exited'
-    return this.#pass(promise, isLeftBehind, resolved, rejected)
-  }
-
-  /** Like `call`, but the end of `main` ends a stream as any `close` does. */
-  stream<T>(promise: Promise<T>, resolved?: Listener<T>, rejected?: Listener<unknown>): Promise<T> {
-    return this.#pass(promise, () => false, resolved, rejected)
+    const deliver = (outcome: () => T): T | Promise<T> =>
+      isLeftBehind() ? new Promise(() => {}) : this.#whenRunning(outcome)
+    return promise.then(
+      (value) =>
+        deliver(() => {
+          resolved?.(value)
+          return value
+        }),
+      (error: unknown) =>
+        deliver(() => {
+          rejected?.(error)
+          throw error
+        }),
+    )
   }
 
   /** Wraps a function of the process whose result the client awaits. */
@@ -64,37 +76,11 @@ export class ClientGate {
   signal(signal: AbortSignal): void {
     const run = this.#run
     const holdBack = (event: Event): void => {
-      if (run?.state !== 'paused' && run?.state !== 'crashed') return
+      if (run === undefined || run.state === 'running') return
       event.stopImmediatePropagation()
-      run.proceed(() => signal.dispatchEvent(new Event('abort')))
+      if (run.state === 'paused') run.proceed(() => signal.dispatchEvent(new Event('abort')))
     }
     if (run !== undefined) signal.addEventListener('abort', holdBack)
-  }
-
-  #pass<T>(
-    promise: Promise<T>,
-    isDropped: () => boolean,
-    resolved: Listener<T> | undefined,
-    rejected: Listener<unknown> | undefined,
-  ): Promise<T> {
-    if (this.#run === undefined) {
-      tapPromise(promise, resolved, rejected)
-      return promise
-    }
-    const deliver = (outcome: () => T): T | Promise<T> =>
-      isDropped() ? new Promise(() => {}) : this.#whenRunning(outcome)
-    return promise.then(
-      (value) =>
-        deliver(() => {
-          resolved?.(value)
-          return value
-        }),
-      (error: unknown) =>
-        deliver(() => {
-          rejected?.(error)
-          throw error
-        }),
-    )
   }
 
   #whenRunning<T>(call: () => T): T | Promise<T> {

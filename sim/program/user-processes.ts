@@ -6,7 +6,7 @@ import { programOf } from './program.ts'
 /**
  * Runs `main` as a process that can crash and be paused: by the faults `processCrash` and `processPause`, and by the
  * cluster's `crash` and `pause`. Settles as the first run of `main` that ends by itself does. The process then closes its
- * clients, and the calls and sleeps that it has not awaited never continue.
+ * clients, and the calls, sleeps and iterators that it has not awaited never continue.
  *
  * A crash cuts the connections of the process without a goodbye. None of its calls, sleeps, iterators or callbacks
  * continues, so no `finally` runs. When the fault ends, or at `cluster.start(name)`, `main` starts again from the

@@ -257,6 +257,26 @@ it('stops what main has not awaited when it ends, without a rejection', async ()
   })
 })
 
+it('does not wake the loops that main has left behind, whose next call would fail with ERR_CLOSED', async () => {
+  const woken: string[] = []
+  await holds({
+    ...LOCAL,
+    async workload(cluster) {
+      await cluster.connect('n2').acquire('taken')
+      await runProcess(cluster, 'worker', async (own) => {
+        const waiter = { kv: own.connect('n1'), own, signal: new AbortController().signal, leases: [] }
+        for (const [name, wait] of Object.entries(WAITS))
+          void wait(waiter)
+            .catch(() => {})
+            .finally(() => woken.push(name))
+        await own.sleep(1_000)
+      })
+      await cluster.sleep(5_000)
+    },
+  })
+  expect(woken).toEqual([])
+})
+
 describe('the faults of processes', () => {
   /** Counts its runs in the store, and once more in the outside world. */
   const counting = (seen: Set<string>) => async (cluster: SimulatedCluster) => {
