@@ -65,6 +65,7 @@ const TEXTS = {
   floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',
   leaseWithDriftingClock:
     'two nodes may hold a lease together, because the clocks of a holder and a voter drifted apart during it',
+  leaseOfFormerCluster: 'a client may still hold a lease of a cluster whose nodes have all restarted without data',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
   voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',

@@ -1,13 +1,15 @@
 /** Connects a real client for a program: over the simulated network, with the taps that the checkers and the report need. */
 
 import { type Client, type ConnectOptions, connectOver } from '../../src/client/client.ts'
+import type { ClientMachine } from '../cluster/client-machine.ts'
 import { History } from '../history/history.ts'
 import type { ProgramLog } from '../report/program-log.ts'
 import type { Simulation } from '../run/simulation.ts'
 import { CallTap } from './call-tap.ts'
 import type { Course } from './course.ts'
 import { withClientAddresses } from './discovery.ts'
-import type { After, MainRun } from './main-run.ts'
+import { tapLeases } from './lease-tap.ts'
+import type { MainRun } from './main-run.ts'
 import { tapReads } from './read-tap.ts'
 import { tapTransport } from './wire-tap.ts'
 
@@ -19,13 +21,13 @@ interface Wanted {
   readonly isLone: boolean
   /** The process that owns the client, if any. */
   readonly run: MainRun | undefined
+  readonly machine: ClientMachine
 }
 
 interface Surroundings {
   readonly simulation: Simulation
   readonly course: Course
   readonly log: ProgramLog
-  readonly after: After
   /** Runs before the client receives each event of a link. */
   heard(): void
   /** Runs before each call that the program makes. */
@@ -33,9 +35,9 @@ interface Surroundings {
 }
 
 export function connectClient<V>(
-  { place, nodes, isLone, run }: Wanted,
+  { place, nodes, isLone, run, machine }: Wanted,
   options: ConnectOptions<V> | undefined,
-  { simulation, course, log, after: afterInProgram, heard, used }: Surroundings,
+  { simulation, course, log, heard, used }: Surroundings,
 ): Client<V> {
   const { world, network, hasUserProgram } = simulation
   if (hasUserProgram) network.sideless.add(place)
@@ -62,12 +64,11 @@ export function connectClient<V>(
     const isBeyond = !nodes.includes(name) && client.node !== undefined && network.isShut(client.node, name)
     return `sim://${name}/${isBeyond ? 'unreachable' : 'client'}`
   }
-  const after: After = run === undefined ? afterInProgram : (ms, call) => run.after(ms, call)
   const connect = connectOver({
     // The client only accepts WebSocket addresses.
-    transport: { dial: (url, events) => transport.dial(addressOf(new URL(url).hostname), events) },
-    timers: { after, afterTurn: (call) => void after(0, call) },
-    clock: { wallMs: () => world.nowMs, monoMs: () => world.nowMs },
+    transport: machine.wrap({ dial: (url, events) => transport.dial(addressOf(new URL(url).hostname), events) }),
+    timers: machine.timers,
+    clock: machine.clock,
     rng: world.rng(`client ${place}`),
   })
   const client: Client<V> = connect<V>(
@@ -75,6 +76,7 @@ export function connectClient<V>(
     options,
   )
   tapReads(client, place, observed, () => answerer)
+  tapLeases(client, place, observed.history)
   if (clientLog !== undefined) new CallTap(clientLog, run, used).attach(client)
   const follow = (state: MainRun['state']): void => {
     if (state === 'crashed') tapped.abandon()

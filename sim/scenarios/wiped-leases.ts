@@ -1,6 +1,6 @@
 /**
  * A node without a disk restarts while a client holds a long lease, and another client asks for it immediately. The checker
- * of I28 sees only what nodes believe, so the program compares the clients.
+ * of I28 excuses a holder of another cluster, which may be unable to reconnect, so the program compares the clients.
  */
 
 import { between } from '../faults/family/draw.ts'

@@ -1,12 +1,16 @@
 /**
  * I28: leases. Fencing tokens are unique, and a candidate that starts after another has won gets a greater token. Every
- * holder sees the state that earlier holders saved. Two nodes never both believe that they hold a lease, unless the
- * clocks of the earlier holder and of a voter drifted too far apart during that particular lease.
+ * holder sees the state that earlier holders saved. Two holders never both believe that they have a lease, unless the
+ * clocks of the earlier holder and of a voter drifted too far apart during that particular lease. A real client believes
+ * so until its own deadline, whatever has become of its node.
  */
 
+import { hasCommon } from '../../../src/core/lifecycle/cluster-identity.ts'
+import type { OriginId } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
+import type { ClientLease } from '../../history/history.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SavedStates } from './saved-states.ts'
@@ -21,24 +25,38 @@ interface Grant {
   readonly token: number
   readonly node: SimNode
   readonly host: SimNode['host']
-  readonly op: number
+  readonly founders: readonly OriginId[]
   /** True time at which the candidate began, and at which it won. */
   readonly begunMs: number
   readonly wonMs: number
   /** By the monotonic clock of the node. */
   deadlineMs: number
   readonly leaseMs: number
-  /** The voters that the node knew at its latest renewal. */
-  voters: readonly string[]
+  latest: Renewal
+  /** Whether the node has stopped believing in the lease before that deadline. */
   isOver: boolean
-  /** The grants with which it may overlap, because a clock has drifted. */
+  /** Set once a real client knows of the grant. */
+  client?: { readonly name: string; readonly lease: ClientLease }
+  /** The grants with which it may overlap, because an assumption was broken. */
   readonly overlaps: Set<Grant>
+}
+
+/** A request that a quorum has answered. */
+interface Renewal {
+  readonly node: SimNode
+  /** True time. */
+  readonly askedMs: number
+  /** The voters that the node knew. */
+  readonly voters: readonly string[]
 }
 
 interface Candidate {
   readonly name: string
   readonly leaseMs: number
   readonly begunMs: number
+  /** Whether it works for a real client, which may save any values. */
+  readonly isRemote: boolean
+  grant: Grant | undefined
   /** The counter value that it is saving. */
   saving: number | undefined
   savingSinceMs: number
@@ -57,53 +75,85 @@ export class Leases extends SceneChecker implements Checker {
     'a lease has one holder at a time, each holder has a greater token than those before it, and finds what they saved'
   readonly handles: Handles = { inputs: ['compete', 'resign', 'saveLease'], effects: ['lease'] }
   readonly #candidates = new Map<string, Candidate>()
-  readonly #grants: Grant[] = []
+  /** By the name of the lease, oldest first. */
+  readonly #grants = new Map<string, Grant[]>()
+  /** The grants that a client may still count on. */
+  readonly #ofClients = new Set<Grant>()
   /** By the name of the lease. */
   readonly #saves = new Map<string, Save[]>()
   readonly #userStates = new SavedStates<Grant>()
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
-    const { nowMs } = this.scene.world
-    const keyOf = (op: number): string => `${node.name} ${node.starts} ${op}`
     if (input.kind === 'compete') {
       const { name, leaseMs } = input
-      this.#candidates.set(keyOf(input.op), { name, leaseMs, begunMs: nowMs, saving: undefined, savingSinceMs: 0 })
-    } else if (input.kind === 'saveLease' && this.scene.hasUserProgram) {
-      const grant = this.#grantOf(node, input.op)
-      if (grant !== undefined) this.#userStates.saving(grant, input.value)
+      const [begunMs, isRemote] = [this.scene.world.nowMs, node.caller !== undefined]
+      const candidate = { name, leaseMs, begunMs, isRemote, grant: undefined, saving: undefined, savingSinceMs: 0 }
+      this.#candidates.set(keyOf(node, input.op), candidate)
     } else if (input.kind === 'saveLease') {
-      const candidate = this.#candidates.get(keyOf(input.op))
-      if (candidate !== undefined) {
-        candidate.saving = countIn(input.value)
-        candidate.savingSinceMs = nowMs
-      }
+      const candidate = this.#candidates.get(keyOf(node, input.op))
+      if (candidate !== undefined) this.#saving(candidate, input.value)
     } else if (input.kind === 'resign') {
-      const grant = this.#grantOf(node, input.op)
+      const grant = this.#candidates.get(keyOf(node, input.op))?.grant
       if (grant !== undefined) grant.isOver = true
     }
     for (const effect of effects) {
-      const candidate = effect.kind === 'lease' ? this.#candidates.get(keyOf(effect.op)) : undefined
-      if (effect.kind === 'lease' && candidate !== undefined)
-        this.#handleLeaseEvent(node, candidate, effect.op, effect.event)
+      const candidate = effect.kind === 'lease' ? this.#candidates.get(keyOf(node, effect.op)) : undefined
+      if (effect.kind === 'lease' && candidate !== undefined) this.#handleLeaseEvent(node, candidate, effect.event)
+    }
+    this.sample()
+  }
+
+  leaseHeld(name: string, lease: ClientLease): void {
+    const grant = this.#grantsOf(lease.name).findLast(({ token }) => token === lease.token)
+    if (grant === undefined) return
+    grant.client = { name, lease }
+    this.#ofClients.add(grant)
+  }
+
+  /** Finds a client that counts on its lease again, after somebody else has had it. */
+  sample(): void {
+    for (const grant of this.#ofClients) {
+      const { name, token, client } = grant
+      const later = this.#successorOf(grant)
+      if (client?.lease.isKept && later !== undefined)
+        throw this.broken(`${client.name} holds ${name} with ${token} after ${later.node.name} got ${later.token}`)
+      if (client?.lease.signal.aborted && !client.lease.isKept) this.#ofClients.delete(grant)
     }
   }
 
-  #grantOf(node: SimNode, op: number): Grant | undefined {
-    return this.#grants.findLast((one) => one.node === node && one.host === node.host && one.op === op)
+  #grantsOf(name: string): Grant[] {
+    return getOrInsert(this.#grants, name, () => [])
   }
 
-  #handleLeaseEvent(node: SimNode, candidate: Candidate, op: number, event: LeaseEvent): void {
-    const grant = this.#grantOf(node, op)
-    if (event.kind === 'held') this.#won(node, candidate, op, event)
+  /** The latest grant of that name, unless it may overlap with this one. */
+  #successorOf(grant: Grant): Grant | undefined {
+    const latest = this.#grantsOf(grant.name).at(-1) ?? grant
+    return latest === grant || grant.overlaps.has(latest) ? undefined : latest
+  }
+
+  #savesAnyValue({ isRemote }: Candidate): boolean {
+    return isRemote || this.scene.hasUserProgram
+  }
+
+  #saving(candidate: Candidate, value: Uint8Array): void {
+    if (!this.#savesAnyValue(candidate)) {
+      candidate.saving = countIn(value)
+      candidate.savingSinceMs = this.scene.world.nowMs
+    } else if (candidate.grant !== undefined) this.#userStates.saving(candidate.grant, value)
+  }
+
+  #handleLeaseEvent(node: SimNode, candidate: Candidate, event: LeaseEvent): void {
+    const { grant } = candidate
+    if (event.kind === 'held') this.#won(node, candidate, event)
     else if (grant === undefined) return
     else if (event.kind === 'lost') grant.isOver = true
     else if (event.kind === 'renewed') this.#renewed(grant, event.deadlineMs)
-    else if (event.kind === 'saved' && this.scene.hasUserProgram)
+    else if (event.kind === 'saved' && this.#savesAnyValue(candidate))
       this.#userStates.saved(grant, event.value, this.scene.world.nowMs)
     else if (event.kind === 'saved') this.#saved(grant, candidate)
   }
 
-  #won(node: SimNode, candidate: Candidate, op: number, event: Extract<LeaseEvent, { readonly kind: 'held' }>): void {
+  #won(node: SimNode, candidate: Candidate, event: Extract<LeaseEvent, { readonly kind: 'held' }>): void {
     const { name, leaseMs, begunMs } = candidate
     const { token, deadlineMs } = event
     const grant: Grant = {
@@ -111,18 +161,20 @@ export class Leases extends SceneChecker implements Checker {
       token,
       node,
       host: node.host,
-      op,
+      founders: node.host?.founders ?? [],
       begunMs,
       wonMs: this.scene.world.nowMs,
       deadlineMs,
       leaseMs,
-      voters: votersOf(node),
+      latest: renewalOf(node, deadlineMs, leaseMs),
       isOver: false,
       overlaps: new Set(),
     }
-    for (const other of this.#grants) if (other.name === name) this.#compare(grant, other)
+    candidate.grant = grant
+    const grants = this.#grantsOf(name)
+    for (const other of grants) this.#compare(grant, other)
     this.#checkState(grant, event.state)
-    this.#grants.push(grant)
+    grants.push(grant)
   }
 
   /** `other` is the earlier grant. */
@@ -133,24 +185,31 @@ export class Leases extends SceneChecker implements Checker {
     if (isLower && (other.wonMs < grant.begunMs || !this.#mayOverlap(grant, other)))
       throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
     if (!isLower && isBelievedHeld(other) && !this.#mayOverlap(other, grant))
-      throw this.broken(`${who} while ${other.node.name} holds it with ${other.token}`)
+      throw this.broken(`${who} while ${other.client?.name ?? other.node.name} holds it with ${other.token}`)
+  }
+
+  #mayOverlap(earlier: Grant, later: Grant): boolean {
+    const areKnown = earlier.founders.length > 0 && later.founders.length > 0
+    const isOfFormerCluster = areKnown && !hasCommon(earlier.founders, later.founders) && !isHeldByNode(earlier)
+    const isExempt =
+      this.isExempt('leaseOfFormerCluster', isOfFormerCluster) ||
+      this.isExempt('leaseWithDriftingClock', isBelievedHeld(earlier) && this.#hasDrifted(earlier, later))
+    if (!isExempt) return false
+    earlier.overlaps.add(later)
+    later.overlaps.add(earlier)
+    return true
   }
 
   /**
    * Whether clock drift may have expired the lease of `earlier` at a voter before it expired at its holder. Since the
-   * last successful renewal, the voter's clock must have gained more than the tolerance for a whole lease time.
+   * last successful renewal, the voter's clock must have gained more than the tolerance for a whole lease time, or for
+   * the time that the holder has counted if that is longer.
    */
-  #mayOverlap(earlier: Grant, later: Grant): boolean {
-    const askedMs = earlier.node.clock.trueMsAt(earlier.deadlineMs - earlier.leaseMs)
-    const hasOutrun = ({ name, clock }: SimNode): boolean => {
-      const isVoter = earlier.voters.includes(name) || later.voters.includes(name)
-      return isVoter && clock.monoMs() - clock.monoMsAt(askedMs) > RATIO_MAX * earlier.leaseMs
-    }
-    if (!this.isExempt('leaseWithDriftingClock', isBelievedHeld(earlier) && this.scene.nodes.some(hasOutrun)))
-      return false
-    earlier.overlaps.add(later)
-    later.overlaps.add(earlier)
-    return true
+  #hasDrifted({ latest, leaseMs }: Grant, later: Grant): boolean {
+    const countedBy = ({ clock }: SimNode): number => clock.monoMs() - clock.monoMsAt(latest.askedMs)
+    const holderMs = Math.min(countedBy(latest.node), this.scene.world.nowMs - latest.askedMs)
+    const isVoter = ({ name }: SimNode): boolean => latest.voters.includes(name) || later.latest.voters.includes(name)
+    return this.scene.nodes.some((node) => isVoter(node) && countedBy(node) > RATIO_MAX * Math.max(leaseMs, holderMs))
   }
 
   #checkState(grant: Grant, state: Uint8Array | undefined): void {
@@ -170,9 +229,9 @@ export class Leases extends SceneChecker implements Checker {
   #renewed(grant: Grant, deadlineMs: number): void {
     const { name, node, token } = grant
     grant.deadlineMs = deadlineMs
-    grant.voters = votersOf(node)
-    const later = this.#grants.findLast((one) => one.name === name) ?? grant
-    if (later !== grant && !grant.overlaps.has(later))
+    grant.latest = renewalOf(node, deadlineMs, grant.leaseMs)
+    const later = this.#successorOf(grant)
+    if (later !== undefined)
       throw this.broken(`${node.name} renews ${name} with ${token} after ${later.node.name} got ${later.token}`)
   }
 
@@ -189,11 +248,20 @@ export class Leases extends SceneChecker implements Checker {
   }
 }
 
-function votersOf({ host }: SimNode): readonly string[] {
-  return host?.replica.voting.election.seats.holders.map(({ node }) => node) ?? []
+function keyOf({ name, starts }: SimNode, op: number): string {
+  return `${name} ${starts} ${op}`
 }
 
-function isBelievedHeld({ node, host, isOver, deadlineMs }: Grant): boolean {
+function renewalOf(node: SimNode, deadlineMs: number, leaseMs: number): Renewal {
+  const voters = node.host?.replica.voting.election.seats.holders.map((holder) => holder.node) ?? []
+  return { node, askedMs: node.clock.trueMsAt(deadlineMs - leaseMs), voters }
+}
+
+function isBelievedHeld(grant: Grant): boolean {
+  return isHeldByNode(grant) || grant.client?.lease.isKept === true
+}
+
+function isHeldByNode({ node, host, isOver, deadlineMs }: Grant): boolean {
   return !isOver && node.host === host && host !== undefined && node.clock.monoMs() < deadlineMs
 }
 
