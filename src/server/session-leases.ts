@@ -151,7 +151,14 @@ function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: numbe
   if (event instanceof HearsayError) return { number, kind: 'error', code: event.code, message: event.message }
   const { kind } = event
   if (kind === 'waiting')
-    return { number, kind, holder: event.holder ?? '', isKept: event.isKept, reason: event.reason }
+    return {
+      number,
+      kind,
+      holder: event.holder ?? '',
+      isKept: event.isKept,
+      isTaken: event.isTaken,
+      reason: event.reason,
+    }
   if (kind === 'leader') return { number, kind, holder: event.holder ?? '', token: event.token ?? 0 }
   if (kind === 'lost') return { number, kind }
   if (kind === 'saved') return { number, kind, state: toBase64(event.value) }

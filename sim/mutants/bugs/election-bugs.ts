@@ -127,6 +127,16 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     replace: 'const isHeld = nowMs < lease.untilMs - lease.leaseMs / 2;',
   },
   {
+    id: 'reserved-for-resigned',
+    rule: 'resign',
+    checker: 'I29',
+    scenario: 'lease-races',
+    text: 'A free lease stays reserved for a candidate that has given up.',
+    file: 'src/core/election/leases/voter.ts',
+    find: 'lease.reservedFor?.node === from',
+    replace: 'false',
+  },
+  {
     ...LEASES,
     id: 'seats-change-together',
     rule: 'replace',

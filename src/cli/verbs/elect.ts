@@ -48,14 +48,16 @@ export const elect: Verb = defineVerb({
     ...CLIENT_FLAGS,
     timeout: {
       type: 'number',
-      least: 1,
+      least: 0,
       most: TIMEOUT_MS_MAX,
       isSpan: true,
       // HEARSAY_TIMEOUT is meant for requests, and must not limit the wait for a lease.
       isTypedOnly: true,
-      describe: 'maximum wait for the lease, as in 5m (default: the time of --once-in, or no limit)',
+      describe:
+        'maximum wait for the lease, as in 5m, or 0 to run only if it is free (default: the time of --once-in, or no limit)',
     },
   },
+  hints: { ERR_OVERLOADED: 'use fewer names for leases; the voters never forget a name that --once-in has used' },
   isShellOnly: true,
   examples: [
     ['hearsay elect scheduler -- node scheduler.js', 'the scheduler runs on one machine at a time'],

@@ -213,7 +213,7 @@ class RemoteLease implements LeaseHandle {
 }
 
 function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
-  const { kind, token, leftMs, state, holder, code, message } = report
+  const { kind, token, leftMs, state, holder, isKept, isTaken, reason, code, message } = report
   const deadlineMs = sentMs + leftMs
   const value = state === undefined ? undefined : fromBase64(state)
   switch (kind) {
@@ -224,7 +224,7 @@ function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
     case 'renewed':
       return { kind, deadlineMs }
     case 'waiting':
-      return { kind, holder: holder || undefined, isKept: report.isKept === true, reason: report.reason }
+      return { kind, holder: holder || undefined, isKept: isKept === true, isTaken, reason }
     case 'leader':
       return { kind, holder: holder || undefined, token: token || undefined }
     case 'saved':

@@ -21,6 +21,8 @@ const LEASE_MS_DEFAULT = 10_000
 const NAME_CHARS_MAX = 256
 /** How long `close` waits for the work of `lead` to finish. */
 const WORK_MS_MAX = 3_000
+/** How long `timeout: 0` waits for the voters. The caller has its answer within a second. */
+const TRY_MS = 900
 /** The errors that a call gets because its lease has ended. */
 const ENDS: readonly ErrorCode[] = ['ERR_ABORTED', 'ERR_LEASE_LOST']
 const COMPETITION = { ...STRICT, ...uses('signal', 'timeout', 'leaseMs', 'onNoVoters') }
@@ -247,6 +249,7 @@ function acquireLease<V>(
       throw invalidArgument(`leaseMs must be an integer from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`)
     if (onNoVoters !== undefined && typeof onNoVoters !== 'function')
       throw invalidArgument('onNoVoters must be a function')
+    const isTry = timeout === 0
     let lease: HeldLease<V> | undefined
     /** The latest reason to wait. */
     let news: Waiting | undefined
@@ -262,8 +265,10 @@ function acquireLease<V>(
         news = event
         if (onNoVoters === undefined) noVoters?.(event)
         else if (isFirst) onNoVoters(event)
-      } else if (event.kind === 'waiting') news = event
-      else if (event.kind === 'held') {
+      } else if (event.kind === 'waiting') {
+        news = event
+        if (isTry && event.isTaken === true) fail(lateError(name, timeout, news))
+      } else if (event.kind === 'held') {
         end()
         lease = new HeldLease(source, codec, name, handle, event)
         resolve(lease)
@@ -276,8 +281,9 @@ function acquireLease<V>(
       resolve(failedCall(error))
     }
     const late = (): void => fail(handle.trouble ?? lateError(name, timeout, news))
+    const waitMs = isTry ? TRY_MS : timeout
     const cancelTimer =
-      timeout > TIMEOUT_MS_MAX ? (): void => {} : new Deadline(source, timeout).watch(source.timers, late)
+      waitMs > TIMEOUT_MS_MAX ? (): void => {} : new Deadline(source, waitMs).watch(source.timers, late)
     const cancelAbort = onAbort(signal, (aborted) => fail(abortedError(aborted, false)))
     waiting.add(fail)
     const end = (): void => {
@@ -293,11 +299,12 @@ type Waiting = HearsayError | Extract<LeaseEvent, { readonly kind: 'waiting' }>
 
 function lateError(name: string, timeoutMs: number, news: Waiting | undefined): HearsayError {
   if (news instanceof HearsayError) return news
-  const ms = `within ${timeoutMs} ms`
-  if (news?.holder !== undefined)
-    return new HearsayError('ERR_LEASE_HELD', `${news.holder} holds ${name}, and did not release it ${ms}`)
-  if (news?.isKept)
-    return new HearsayError('ERR_LEASE_HELD', `a former holder may still count on ${name}: it was not free ${ms}`)
+  const isTry = timeoutMs === 0
+  const within = `within ${isTry ? TRY_MS : timeoutMs} ms`
+  const busy = (now: string, later: string): HearsayError =>
+    new HearsayError('ERR_LEASE_HELD', isTry ? now : `${now}${later} ${within}`)
+  if (news?.holder !== undefined) return busy(`${news.holder} holds ${name}`, ', and did not release it')
+  if (news?.isKept) return busy(`a former holder may still count on ${name}`, ': it was not free')
   const reason = news?.reason === undefined ? '' : `; ${news.reason}`
-  return new HearsayError('ERR_NO_MAJORITY', `too few voters answered ${ms}${reason}`)
+  return new HearsayError('ERR_NO_MAJORITY', `too few voters answered ${within}${reason}`)
 }

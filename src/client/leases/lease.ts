@@ -8,7 +8,10 @@
 import type { HearsayError } from '../../core/errors.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 
-/** Options of `acquire` and `lead`. `timeout` limits the wait for the lease, in ms. Default: no limit. */
+/**
+ * Options of `acquire` and `lead`. `timeout` limits the wait for the lease, in ms. Default: no limit. With 0, the call
+ * gets the lease if it is free, and otherwise fails within a second.
+ */
 export interface LeaseOptions extends CallOptions {
   /**
    * How long the lease outlives a holder that dies, in ms, from 2,000 to 60,000. Default 10,000. All candidates for a

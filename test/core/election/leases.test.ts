@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
-import { deliverOnce, linkAll, ReplicaBench } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
 const LEASE_MS = 10_000
@@ -187,4 +187,32 @@ it('tells a watcher the token of the holder without delay, whatever other leases
   run(100, a, b, c, d)
   const [token] = tokens(d, holder)
   expect(a.leaseEvents).toEqual([{ op: 99, event: { kind: 'leader', holder: 'd', token } }])
+})
+
+it('offers a lease to the next waiter at once when the one that it is reserved for resigns', () => {
+  const [a, b, c, d] = voters()
+  const holder = a.compete('job', 60_000)
+  run(200, a, b, c, d)
+  const impatient = a.compete('job', 60_000)
+  run(200, a, b, c, d)
+  const patient = d.compete('job', 60_000)
+  run(200, a, b, c, d)
+  a.step({ kind: 'resign', op: holder })
+  a.step({ kind: 'resign', op: impatient })
+  run(100, a, b, c, d)
+  expect(tokens(d, patient)).toHaveLength(1)
+})
+
+it('frees the votes that slow disks have delayed past a round, when their candidate resigns', () => {
+  const [a, b, c, d] = voters()
+  const impatient = d.compete('job', LEASE_MS)
+  for (let ms = 0; ms < LEASE_MS / 2; ms += 100) {
+    for (const bench of [a, b, c, d]) bench.advance(100)
+    deliverAll(a, b, c, d)
+  }
+  d.step({ kind: 'resign', op: impatient })
+  run(100, a, b, c, d)
+  const next = a.compete('job', LEASE_MS)
+  run(100, a, b, c, d)
+  expect(tokens(a, next)).toHaveLength(1)
 })

@@ -8,6 +8,7 @@ import type { LeaseEvent, LeaseInput, Now } from '../../protocol/step.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
+import { Refusals, type Waiting } from './refusals.ts'
 
 /**
  * The timeout of the first attempt, as a fraction of the lease time. It doubles after each timeout, up to
@@ -28,15 +29,6 @@ interface Vote {
   readonly number: number
   readonly sentMs: number
   readonly state: LeaseState | undefined
-}
-
-interface Refusal {
-  /** Until when another candidate holds this voter's vote, monotonic ms. */
-  readonly untilMs: number
-  /** The node of that candidate, if the voter knows it. */
-  readonly holder: string | undefined
-  /** The voter has no room for the name. */
-  readonly isFull: boolean
 }
 
 type CandidateRequest = Omit<Extract<LeaseInput, { readonly kind: 'compete' }>, 'kind'>
@@ -61,8 +53,9 @@ export class Candidate implements VoterCall {
   #roundShare = ROUND_SHARE
   /** By seat. */
   #votes: (Vote | undefined)[] = []
-  /** By seat. */
-  readonly #refusals = new Map<number, Refusal>()
+  readonly #refusals: Refusals
+  /** The latest reason to wait that the caller was told. */
+  #told: Waiting | undefined
   #state: LeaseState | undefined
   /** Whether a quorum has the state. */
   #isSaved = true
@@ -73,6 +66,7 @@ export class Candidate implements VoterCall {
     this.#ports = ports
     this.#request = request
     this.#emit = emit
+    this.#refusals = new Refusals(ports)
     this.#ticket = ports.timestamp(now)
     this.#startAttempt(now)
   }
@@ -126,9 +120,8 @@ export class Candidate implements VoterCall {
       return
     }
     if (!isVote) {
-      const isFull = answer.freeInMs === 0
-      this.#refusals.set(seat, { untilMs: now.monoMs + answer.freeInMs, holder: answer.holder, isFull })
-      if (this.#phase === 'asking' && this.#cannotWin(now)) this.#wait(now)
+      this.#refusals.add(answer, now.monoMs)
+      this.#checkRefusals(now)
       return
     }
     this.#refusals.delete(seat)
@@ -136,6 +129,24 @@ export class Candidate implements VoterCall {
     const { incarnation, number, sentMs, state } = answer
     if (former === undefined || !isOlder(answer, former)) this.#votes[seat] = { incarnation, number, sentMs, state }
     this.#countVotes(now)
+    this.#checkRefusals(now)
+  }
+
+  #checkRefusals(now: Now): void {
+    if (this.isHolder || this.#phase === 'over') return
+    if (this.#phase === 'asking' && (this.#cannotWin(now) || this.#refusals.isFull)) {
+      this.#wait(now)
+      return
+    }
+    // The caller may give up before the attempt ends, and must then know that a quorum has answered.
+    const waiting = this.#refusals.waiting(this.#votes)
+    const isNews = (waiting.isKept && !this.#told?.isKept) || (waiting.isTaken && !this.#told?.isTaken)
+    if (isNews) this.#tell(waiting)
+  }
+
+  #tell(waiting: Waiting): void {
+    this.#told = waiting
+    this.#emit(waiting)
   }
 
   #countVotes(now: Now): void {
@@ -240,7 +251,10 @@ export class Candidate implements VoterCall {
   resign(): void {
     if (this.#phase === 'over') return
     this.#phase = 'over'
-    for (const { node } of this.#ports.voters.seats.holders) this.#release(node, this.#attempt, false)
+    // After a timeout, the vote for an earlier attempt may still be on its way, and nobody would release it.
+    const attempts = this.#roundShare > ROUND_SHARE ? this.#attempts : [this.#attempt]
+    for (const attempt of attempts)
+      for (const { node } of this.#ports.voters.seats.holders) this.#release(node, attempt, false)
   }
 
   #startAttempt(now: Now): void {
@@ -276,14 +290,12 @@ export class Candidate implements VoterCall {
   /** Releases the votes of a failed attempt, and waits for an offer from a voter or for the next retry. */
   #wait(now: Now): void {
     this.#phase = 'waiting'
-    const refusals = [...this.#refusals.values()]
-    const holder = refusals.find((refusal) => refusal.holder !== undefined)?.holder
-    const isFull = this.#blockQuorum(refusals.filter((refusal) => refusal.isFull))
     this.#ports.voters.seats.holders.forEach(({ node }, seat) => {
       if (this.#votes[seat] !== undefined) this.#release(node, this.#attempt, true)
     })
     this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
-    this.#emit(isFull ? { kind: 'full' } : { kind: 'waiting', holder, isKept: this.#cannotWin(now) })
+    if (this.#refusals.isFull) this.#emit({ kind: 'full' })
+    else this.#tell(this.#refusals.waiting(this.#votes))
   }
 
   /** The caller may rely on the lease until its deadline, so the votes are not released before that. */
@@ -300,13 +312,7 @@ export class Candidate implements VoterCall {
 
   /** Whether other candidates hold too many votes for this one to reach a quorum soon. */
   #cannotWin({ monoMs }: Now): boolean {
-    const soonMs = monoMs + this.#request.leaseMs * ROUND_SHARE
-    return this.#blockQuorum([...this.#refusals.values()].filter(({ untilMs }) => untilMs > soonMs))
-  }
-
-  #blockQuorum(refusals: readonly Refusal[]): boolean {
-    const { seats, quorumSize } = this.#ports.voters
-    return refusals.length > seats.holders.length - quorumSize
+    return this.#refusals.outlast(monoMs + this.#request.leaseMs * ROUND_SHARE, this.#votes)
   }
 
   /** The rule `deadline`: the lease ends one lease time after the oldest request in the most recent quorum was sent. */

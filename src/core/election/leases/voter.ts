@@ -318,16 +318,21 @@ export class Voter {
   release(from: string, { name, candidate, attempt, ticket }: Release, nowMs: number): void {
     const lease = this.#leases.get(name)
     if (lease === undefined) return
-    if (ticket === undefined) leaveQueue(lease, from, candidate)
+    if (ticket === undefined) {
+      leaveQueue(lease, from, candidate)
+      // The rule `resign`.
+      if (lease.reservedFor?.node === from && lease.reservedFor.candidate === candidate) lease.reservedUntilMs = NEVER
+    }
     const others = lease.rivals.filter((rival) => rival.attempt !== attempt)
     if (others.length < lease.rivals.length) this.#assignVote(others, name, lease)
-    if (lease.attempt !== attempt || nowMs >= lease.untilMs) return
-    lease.untilMs = NEVER
-    lease.isFree = true
-    // Nothing waits for this record. If it is lost, the vote merely expires one lease time after the restart.
-    this.#ports.append({ kind: 'free', name, attempt })
-    if (ticket !== undefined)
-      enqueue(lease, { node: from, candidate, ticket, untilMs: nowMs + lease.leaseMs * WAITING_SHARE })
+    if (lease.attempt === attempt && nowMs < lease.untilMs) {
+      lease.untilMs = NEVER
+      lease.isFree = true
+      // Nothing waits for this record. If it is lost, the vote merely expires one lease time after the restart.
+      this.#ports.append({ kind: 'free', name, attempt })
+      if (ticket !== undefined)
+        enqueue(lease, { node: from, candidate, ticket, untilMs: nowMs + lease.leaseMs * WAITING_SHARE })
+    }
     this.#offer(name, lease, nowMs)
   }
 
