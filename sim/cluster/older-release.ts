@@ -16,6 +16,7 @@ import {
   type ReleaseName,
 } from '../../src/core/protocol/features.ts'
 import { decodeClientFrame, decodeNodeFrame, encodeNodeFrame } from '../../src/wire/client/codec.ts'
+import type { NodeMessage } from '../../src/wire/client/messages.ts'
 import { PeerError } from '../../src/wire/encoding/peer-error.ts'
 import { decodePeerFrame, encodeMessage, encodePeerHello } from '../../src/wire/peer/codec.ts'
 import { formatFeatures, parseFeatures } from '../../src/wire/peer/hello-features.ts'
@@ -96,9 +97,15 @@ export class OlderRelease {
 
   #replyFrame(frame: Uint8Array): Uint8Array {
     const messages = decodeNodeFrame(frame)
-    if (!messages.some(({ kind }) => kind === 'hello')) return frame
-    const features = formatFeatures(featuresFor('clients', this.name))
-    return encodeNodeFrame(...messages.map((one) => (one.kind === 'hello' ? { ...one, features } : one)))
+    if (!messages.some(({ kind }) => kind === 'hello' || kind === 'report')) return frame
+    return encodeNodeFrame(...messages.map((message) => this.#olderReply(message)))
+  }
+
+  #olderReply(message: NodeMessage): NodeMessage {
+    if (message.kind === 'hello') return { ...message, features: formatFeatures(featuresFor('clients', this.name)) }
+    if (message.kind !== 'report' || !Array.isArray(message.report) || this.knows('resumeLease')) return message
+    // Only the events of leases have these fields.
+    return { ...message, report: message.report.map(({ attempt, isTaken, ...older }) => older) }
   }
 
   #check(needs: Iterable<Need>, direction: Direction, other: string): void {

@@ -2,12 +2,12 @@
 
 import type { HeldLease } from '../../src/client/leases/held-lease.ts'
 import type { Elections, Lease } from '../../src/client/leases/lease.ts'
-import type { History } from '../history/history.ts'
+import type { History, LeaseClient } from '../history/history.ts'
 
-export function tapLeases<V>(client: Elections<V>, name: string, history: History): void {
+export function tapLeases<V>(client: Elections<V>, holder: LeaseClient, history: History): void {
   const { acquire, lead } = client
   const shown = (lease: Lease<V>): Lease<V> => {
-    history.tell((listener) => listener.leaseHeld?.(name, lease as HeldLease<V>))
+    history.tell((listener) => listener.leaseHeld?.(holder, lease as HeldLease<V>))
     return lease
   }
   client.acquire = (...given) => acquire(...given).then(shown)

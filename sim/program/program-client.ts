@@ -76,7 +76,7 @@ export function connectClient<V>(
     options,
   )
   tapReads(client, place, observed, () => answerer)
-  tapLeases(client, place, observed.history)
+  tapLeases(client, { name: place, clock: machine.clock }, observed.history)
   if (clientLog !== undefined) new CallTap(clientLog, run, used).attach(client)
   const follow = (state: MainRun['state']): void => {
     if (state === 'crashed') tapped.abandon()

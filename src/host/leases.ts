@@ -3,13 +3,15 @@
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import type { LeaseToken } from '../core/protocol/report.ts'
-import type { Input, LeaseEvent, LeaseHandle, LeaseListener } from '../core/protocol/step.ts'
-import type { WaitingCalls } from './waiting-calls.ts'
+import type { Input, LeaseEvent, LeaseHandle, LeaseListener, ResumedLease } from '../core/protocol/step.ts'
+import type { LeaseCall, WaitingCalls } from './waiting-calls.ts'
 
 /** The maximum number of fencing tokens in a status report. */
 const TOKENS_MAX = 100
 /** The maximum number of candidates and watchers on one node. */
 const CANDIDATES_MAX = 10_000
+
+type Caller = Pick<LeaseCall, 'name' | 'listener' | 'client'> & { readonly resumes?: ResumedLease }
 
 export class Leases {
   readonly #step: (input: Input) => void
@@ -48,20 +50,51 @@ export class Leases {
 
   /** Never calls the listener before it returns. */
   readonly compete = (name: string, leaseMs: number, listener: LeaseListener, client?: string): LeaseHandle =>
-    this.#begin(name, listener, client, (op) => ({ kind: 'compete', op, name, leaseMs }))
+    this.#begin({ name, listener, client }, (op) => ({
+      kind: 'compete',
+      op,
+      name,
+      leaseMs,
+      isRemote: client !== undefined,
+    }))
+
+  /** Renews a lease that the client already holds. Throws if this node cannot, so that the client tries another. */
+  resume(name: string, leaseMs: number, resumes: ResumedLease, listener: LeaseListener, client: string): LeaseHandle {
+    // `ERR_NOT_READY` would make the client drop its connection, on which it may await the end of its own `leave`.
+    if (this.#isClosed) throw new HearsayError('ERR_NO_MAJORITY', leavingError().message)
+    const refusal = this.#refusal() ?? this.#ownRefusal
+    if (refusal !== undefined) throw refusal
+    return this.#begin({ name, listener, client, resumes }, (op) => ({ kind: 'compete', op, name, leaseMs, resumes }))
+  }
+
+  /** Releases the lease of a client, wherever it was renewed. Throws `ERR_NOT_READY` if another node must do that. */
+  release(name: string, attempt: number): void {
+    if (this.#isClosed) throw leavingError()
+    this.#step({ kind: 'releaseLease', name, attempt })
+  }
 
   /** Reports to the listener which node holds the lease. */
   readonly watch = (name: string, listener: LeaseListener, client?: string): LeaseHandle =>
-    this.#begin(name, listener, client, (op) => ({ kind: 'watchLease', op, name }))
+    this.#begin({ name, listener, client }, (op) => ({ kind: 'watchLease', op, name }))
 
-  #begin(name: string, listener: LeaseListener, client: string | undefined, input: (op: number) => Input): LeaseHandle {
+  #begin({ name, listener, client, resumes }: Caller, input: (op: number) => Input): LeaseHandle {
     const refusal = this.#refusal() ?? this.#ownRefusal
-    const op = this.#calls.add({ kind: 'lease', listener, client, name, token: undefined })
+    const call: LeaseCall = {
+      kind: 'lease',
+      listener,
+      client,
+      name,
+      resumes,
+      token: undefined,
+      attempt: resumes?.attempt,
+    }
+    const op = this.#calls.add(call)
     if (refusal !== undefined) this.tell(op, refusal)
     else this.#step(input(op))
     const end = (kind: 'resign' | 'abandonLease'): undefined => {
-      const call = this.#calls.remove('lease', op)
-      if (call !== undefined) this.#step({ kind, op })
+      if (this.#calls.remove('lease', op) !== undefined) this.#step({ kind, op })
+      // The candidate has lost the lease, and has left the votes to its client.
+      else if (kind === 'resign' && call.attempt !== undefined && !this.#isClosed) this.release(name, call.attempt)
     }
     return {
       resign: () => end('resign'),
@@ -74,7 +107,7 @@ export class Leases {
 
   get #ownRefusal(): HearsayError | undefined {
     // Voters ignore a node that has left, so it could win a lease and be unable to release it.
-    if (this.#isClosed) return new HearsayError('ERR_NOT_READY', 'this node is leaving the cluster')
+    if (this.#isClosed) return leavingError()
     const isFull = this.#calls.counts.lease >= CANDIDATES_MAX
     return isFull ? new HearsayError('ERR_OVERLOADED', 'too many candidates wait at this node') : undefined
   }
@@ -84,7 +117,11 @@ export class Leases {
     const caller = this.#calls.get('lease', op)
     if (caller === undefined) return
     if (event instanceof Error || event.kind === 'lost') this.#calls.remove('lease', op)
-    else if (event.kind === 'held') caller.token = event.token
+    else if (event.kind === 'resumed') caller.token = caller.resumes?.token
+    else if (event.kind === 'held') {
+      caller.token = event.token
+      caller.attempt = event.attempt
+    }
     const isWaiting = !(event instanceof Error) && event.kind === 'waiting'
     const told = isWaiting ? { ...event, reason: this.#quorumTrouble() } : event
     this.#timers.afterTurn(() => caller.listener(told))
@@ -92,15 +129,19 @@ export class Leases {
 
   /**
    * Called at shutdown. Holders in this process are notified before their leases are released, so successors can start
-   * immediately without an overlap. A remote client keeps its lease until it expires, and competes through another
-   * node.
+   * immediately without an overlap. A remote client keeps its lease, and resumes it at another node.
    */
   close(error: HearsayError): void {
     this.#isClosed = true
-    for (const [op, { listener, client, token }] of this.#calls.list('lease')) {
+    for (const [op, { listener, client, attempt }] of this.#calls.list('lease')) {
       this.#calls.remove('lease', op)
       if (client === undefined) listener(error)
-      this.#step({ kind: client !== undefined && token !== undefined ? 'abandonLease' : 'resign', op })
+      else if (attempt !== undefined) listener(leavingError())
+      this.#step({ kind: attempt === undefined ? 'resign' : 'abandonLease', op })
     }
   }
+}
+
+function leavingError(): HearsayError {
+  return new HearsayError('ERR_NOT_READY', 'this node is stopping or leaving the cluster')
 }

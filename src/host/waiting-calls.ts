@@ -4,7 +4,7 @@
  * `waiting-writes.ts` instead.
  */
 
-import type { LeaseListener } from '../core/protocol/step.ts'
+import type { LeaseListener, ResumedLease } from '../core/protocol/step.ts'
 import type { OperationDone } from './host-api.ts'
 import type { WaitingWrite } from './waiting-writes.ts'
 
@@ -26,7 +26,7 @@ interface OperationCall {
 }
 
 /** A candidate for a lease, or a watcher of one. */
-interface LeaseCall {
+export interface LeaseCall {
   readonly kind: 'lease'
   readonly listener: LeaseListener
   /** The host of a remote client, which may receive events late or never; `undefined` for a caller in this process. */
@@ -34,6 +34,9 @@ interface LeaseCall {
   readonly name: string
   /** `undefined` until the caller holds the lease. */
   token: number | undefined
+  /** Set once a remote client may know it. Only that client releases the lease then. */
+  attempt: number | undefined
+  readonly resumes: ResumedLease | undefined
 }
 
 type WaitingCall = WriteCall | OperationCall | LeaseCall

@@ -1,13 +1,13 @@
 /**
  * The lease candidates of one client, which long-polls for their events. If it stops polling, the node stops renewing
- * its leases, but does not release them early, because the client may still rely on them.
+ * its leases, but does not release them early, because the client may still rely on them, or resume them at any node.
  */
 
-import { LEASE_MS_MIN } from '../core/election/base/election-ports.ts'
-import { HearsayError } from '../core/errors.ts'
+import { CONFIGURATION_LEASE, LEASE_MS_MIN } from '../core/election/base/election-ports.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { MOVE_AFTER_MS } from '../core/model/write-request.ts'
 import type { Clock, Timers } from '../core/ports.ts'
-import type { LeaseEvent, LeaseHandle } from '../core/protocol/step.ts'
+import type { LeaseEvent, LeaseHandle, LeaseListener } from '../core/protocol/step.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { LeaseReport, Reply, Request } from '../wire/client/messages.ts'
 
@@ -18,9 +18,10 @@ const LEASES_MAX = 256
 /** The maximum number of events that are kept until the client polls for them. */
 const EVENTS_MAX = 32
 
-type Compete = Extract<Request, { readonly kind: 'compete' }>
+type RequestOf<Kind> = Extract<Request, { readonly kind: Kind }>
 
 interface Candidate {
+  readonly name: string
   readonly handle: LeaseHandle
   /** The events that the client has not confirmed yet. Each may contain a saved state. */
   events: { readonly number: number; readonly event: LeaseEvent | HearsayError }[]
@@ -28,8 +29,8 @@ interface Candidate {
   readonly leaseMs: number
   /** Monotonic ms. */
   readonly beganMs: number
-  /** Whether the client has been told that it holds the lease. */
-  isHolder: boolean
+  /** `holding` once the client has been told that this candidate has the lease. */
+  phase: 'waiting' | 'resuming' | 'holding'
   /** Cancels the wait for an event, or for the next poll. */
   cancelWait(): void
   /** The poll that is waiting for an event. */
@@ -57,30 +58,17 @@ export class SessionLeases {
     return this.#candidates.size
   }
 
-  compete({ id, lease, name, leaseMs, seen, withinMs }: Compete, canMove: boolean): void {
+  compete({ id, lease, name, leaseMs, seen, withinMs }: RequestOf<'compete'>, canMove: boolean): void {
     let candidate = this.#candidates.get(lease)
     if (canMove && candidate !== undefined) this.#endWithoutQuorum(lease, candidate)
     if (candidate === undefined) {
       if (seen > 0) throw new HearsayError('ERR_LEASE_LOST', 'this node knows no such candidate')
-      if (this.#candidates.size >= LEASES_MAX)
-        throw new HearsayError('ERR_OVERLOADED', `a client competes for at most ${LEASES_MAX} leases at one time`)
       const { api, client } = this.#options
-      const listener = (event: LeaseEvent | HearsayError): void => this.#heard(lease, event)
-      const handle =
+      candidate = this.#add(lease, name, leaseMs ?? LEASE_MS_MIN, (listener) =>
         leaseMs === undefined
           ? api.leases.watch(name, listener, client)
-          : api.leases.compete(name, leaseMs, listener, client)
-      candidate = {
-        handle,
-        events: [],
-        eventCount: 0,
-        leaseMs: leaseMs ?? LEASE_MS_MIN,
-        beganMs: this.#options.clock.monoMs(),
-        isHolder: false,
-        cancelWait: () => {},
-        asked: undefined,
-      }
-      this.#candidates.set(lease, candidate)
+          : api.leases.compete(name, leaseMs, listener, client),
+      )
     }
     candidate.cancelWait()
     candidate.cancelWait = this.#options.timers.after(withinMs, () => this.#answer(lease, true))
@@ -89,12 +77,49 @@ export class SessionLeases {
     this.#answer(lease, false)
   }
 
-  /** Throws if the candidate has no lease and cannot get one here. Its client then competes at another node. */
-  #endWithoutQuorum(lease: number, { isHolder, beganMs }: Candidate): void {
+  resume({ lease, name, leaseMs, attempt, token, generation }: RequestOf<'resumeLease'>): void {
+    checkName(name)
+    if (leaseMs === undefined) throw invalidArgument('a resumed lease needs its lease time')
+    if (this.#candidates.has(lease)) throw invalidArgument('a resumed lease needs an unused id')
+    const { api, client } = this.#options
+    const resumed = { attempt, token, generation }
+    const candidate = this.#add(lease, name, leaseMs, (listener) =>
+      api.leases.resume(name, leaseMs, resumed, listener, client),
+    )
+    candidate.phase = 'resuming'
+    // Its polls begin with `seen` 1, so that none of them can start a new candidate.
+    candidate.eventCount = 1
+    this.#awaitPoll(lease, candidate)
+  }
+
+  #add(lease: number, name: string, leaseMs: number, begin: (listener: LeaseListener) => LeaseHandle): Candidate {
+    if (this.#candidates.size >= LEASES_MAX)
+      throw new HearsayError('ERR_OVERLOADED', `a client competes for at most ${LEASES_MAX} leases at one time`)
+    const candidate: Candidate = {
+      name,
+      handle: begin((event) => this.#heard(lease, event)),
+      events: [],
+      eventCount: 0,
+      leaseMs,
+      beganMs: this.#options.clock.monoMs(),
+      phase: 'waiting',
+      cancelWait: () => {},
+      asked: undefined,
+    }
+    this.#candidates.set(lease, candidate)
+    return candidate
+  }
+
+  #awaitPoll(lease: number, candidate: Candidate): void {
+    candidate.cancelWait = this.#options.timers.after(candidate.leaseMs * SILENT_SHARE, () => this.#end(lease, false))
+  }
+
+  /** Throws if the candidate has no lease and cannot get one here. Its client then tries another node. */
+  #endWithoutQuorum(lease: number, { phase, beganMs }: Candidate): void {
     const { api, clock } = this.#options
-    const trouble = isHolder || clock.monoMs() - beganMs < MOVE_AFTER_MS ? undefined : api.quorumTrouble()
+    const trouble = phase === 'holding' || clock.monoMs() - beganMs < MOVE_AFTER_MS ? undefined : api.quorumTrouble()
     if (trouble === undefined) return
-    this.#end(lease, true)
+    this.#end(lease, false)
     throw new HearsayError('ERR_NO_MAJORITY', trouble)
   }
 
@@ -108,6 +133,13 @@ export class SessionLeases {
     this.#end(lease, true)
   }
 
+  release({ lease, name, attempt }: RequestOf<'releaseLease'>): void {
+    checkName(name)
+    // A wrong id must not release another lease of this client.
+    if (this.#candidates.get(lease)?.name === name) this.#end(lease, true)
+    this.#options.api.leases.release(name, attempt)
+  }
+
   close(): void {
     for (const lease of [...this.#candidates.keys()]) this.#end(lease, false)
   }
@@ -116,7 +148,7 @@ export class SessionLeases {
   #end(lease: number, hasResigned: boolean): void {
     const candidate = this.#candidates.get(lease)
     if (candidate === undefined) return
-    if (candidate.isHolder && !hasResigned) candidate.handle.abandon()
+    if (candidate.phase !== 'waiting' && !hasResigned) candidate.handle.abandon()
     else void candidate.handle.resign()
     candidate.cancelWait()
     this.#candidates.delete(lease)
@@ -139,12 +171,20 @@ export class SessionLeases {
     if (news.length === 0 && !isLate) return
     candidate.cancelWait()
     candidate.asked = undefined
-    candidate.isHolder ||= news.some(({ event }) => !(event instanceof Error) && event.kind === 'held')
-    candidate.cancelWait = this.#options.timers.after(candidate.leaseMs * SILENT_SHARE, () => this.#end(lease, false))
+    if (news.some(({ event }) => isGrant(event))) candidate.phase = 'holding'
+    this.#awaitPoll(lease, candidate)
     const nowMs = this.#options.clock.monoMs()
     const report = news.map(({ number, event }) => reportOf(number, event, nowMs))
     this.#options.reply({ kind: 'report', id: asked.id, report })
   }
+}
+
+function checkName(name: string): void {
+  if (name === CONFIGURATION_LEASE) throw invalidArgument(`the voters use the lease ${name} themselves`)
+}
+
+function isGrant(event: LeaseEvent | HearsayError): boolean {
+  return !(event instanceof HearsayError) && (event.kind === 'held' || event.kind === 'resumed')
 }
 
 function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: number): Partial<LeaseReport> {
@@ -164,7 +204,9 @@ function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: numbe
   if (kind === 'saved') return { number, kind, state: toBase64(event.value) }
   const leftMs = Math.max(0, Math.floor(event.deadlineMs - nowMs))
   if (kind === 'renewed') return { number, kind, leftMs }
-  return { number, kind, leftMs, token: event.token, state: toBase64(event.state) }
+  const state = toBase64(event.state)
+  if (kind === 'resumed') return { number, kind: 'renewed', leftMs, isResumed: true, state }
+  return { number, kind, leftMs, token: event.token, state, attempt: event.attempt }
 }
 
 function toBase64(value: Uint8Array | undefined): string | undefined {

@@ -53,27 +53,42 @@ it('fails after --timeout, and refuses a lease whose state belongs to another pr
   expect(await line()).toMatchObject({ code: 0 })
 })
 
-it('warns that a cron job may run again if its node has stopped during the job', async () => {
-  const node = await startVoter()
-  const file = join(scratchFolder(), 'running')
+/** Stops the node during a cron job, lets the job succeed, and then starts a node at the same address. */
+async function cronJobAcrossRestart(nextDataDir: 'data' | 'empty') {
+  const folder = scratchFolder()
+  const node = await startVoter({ dataDir: join(folder, 'data') })
+  const file = join(folder, 'running')
   const job = `fs.writeFileSync(process.argv[1], '')
     setInterval(() => fs.existsSync(process.argv[1]) || process.exit(), 20)`
-  const ended = run([
-    'elect',
-    'job',
-    '--once-in',
-    '1h',
-    '--lease',
-    '60s',
-    '--url',
-    node.url,
-    '--',
-    ...script(job, file),
-  ])
+  const line = ['elect', 'job', '--once-in', '1h', '--lease', '60s', '--url', node.url, '--']
+  const ended = run([...line, ...script(job, file)])
   await expect.poll(() => existsSync(file)).toBe(true)
   await node.close()
   unlinkSync(file)
-  expect((await ended).stderr).toContain('another machine may run job again')
+  await new Promise((resolve) => setTimeout(resolve, 3_000))
+  await startNode({ dataDir: join(folder, nextDataDir), listen: new URL(node.url).host })
+  return { ended: await ended, line }
+}
+
+describeTogether('a cron job whose node restarts', () => {
+  it('counts as done', async () => {
+    const { ended, line } = await cronJobAcrossRestart('data')
+    expect(ended).toMatchObject({ code: 0, stderr: '' })
+    expect(await run([...line, ...script('process.exit(7)')])).toMatchObject({ code: 0 })
+  })
+
+  it('may run again if the node has lost its data, and elect warns of that', async () => {
+    const { ended } = await cronJobAcrossRestart('empty')
+    expect(ended.stderr).toContain('another machine may run job again')
+  })
+})
+
+it('runs the command with --timeout 0 only if the lease is free', async () => {
+  const node = await startVoter()
+  const line = () => run(['elect', 'job', '--timeout', '0', '--url', node.url, '--', ...script('process.exit(7)')])
+  await expect.poll(async () => (await line()).code).toBe(7)
+  await node.acquire('job', { leaseMs: 60_000 })
+  await expect.poll(line).toEqual(ends(4, 'ERR_LEASE_HELD'))
 })
 
 // This test sets the clock of the process, so it runs alone.

@@ -249,6 +249,18 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await browser.evaluate('kv.close()')
   })
 
+  it('takes its lease to another node', async () => {
+    const [first, second] = await startCluster('ab')
+    await second.setVoters(['b'])
+    await openPage()
+    await browser.evaluate(`
+        kv = connect(${JSON.stringify([first.url, second.url])})
+        kv.acquire('job', { leaseMs: 60_000 }).then((held) => void (lease = held))`)
+    await first.close()
+    await browser.evaluate('lease.save("moved").then(() => kv.close())')
+    expect((await second.acquire('job', { timeout: 45_000 })).state).toBe('moved')
+  })
+
   it('continues with new tokens, and stops when they are revoked', async () => {
     const node = await startNode({ secret: 'S'.repeat(40) })
     await openPage()

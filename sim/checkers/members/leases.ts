@@ -10,7 +10,7 @@ import type { OriginId } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
-import type { ClientLease } from '../../history/history.ts'
+import type { ClientLease, LeaseClient } from '../../history/history.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SavedStates } from './saved-states.ts'
@@ -23,6 +23,10 @@ const RATIO_MAX = (1 + DRIFT_MAX) / (1 - DRIFT_MAX)
 interface Grant {
   readonly name: string
   readonly token: number
+  readonly attempt: number | undefined
+  /** The latest generation that has reached a node. */
+  generation: number
+  /** The node that has granted it. */
   readonly node: SimNode
   readonly host: SimNode['host']
   readonly founders: readonly OriginId[]
@@ -36,7 +40,7 @@ interface Grant {
   /** Whether the node has stopped believing in the lease before that deadline. */
   isOver: boolean
   /** Set once a real client knows of the grant. */
-  client?: { readonly name: string; readonly lease: ClientLease }
+  client?: LeaseClient & { readonly lease: ClientLease }
   /** The grants with which it may overlap, because an assumption was broken. */
   readonly overlaps: Set<Grant>
 }
@@ -56,6 +60,8 @@ interface Candidate {
   readonly begunMs: number
   /** Whether it works for a real client, which may save any values. */
   readonly isRemote: boolean
+  /** 0 unless it resumes a lease. */
+  readonly generation: number
   grant: Grant | undefined
   /** The counter value that it is saving. */
   saving: number | undefined
@@ -73,7 +79,7 @@ export class Leases extends SceneChecker implements Checker {
   readonly id = 'I28'
   readonly rule =
     'a lease has one holder at a time, each holder has a greater token than those before it, and finds what they saved'
-  readonly handles: Handles = { inputs: ['compete', 'resign', 'saveLease'], effects: ['lease'] }
+  readonly handles: Handles = { inputs: ['compete', 'resign', 'releaseLease', 'saveLease'], effects: ['lease'] }
   readonly #candidates = new Map<string, Candidate>()
   /** By the name of the lease, oldest first. */
   readonly #grants = new Map<string, Grant[]>()
@@ -84,11 +90,10 @@ export class Leases extends SceneChecker implements Checker {
   readonly #userStates = new SavedStates<Grant>()
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
-    if (input.kind === 'compete') {
-      const { name, leaseMs } = input
-      const [begunMs, isRemote] = [this.scene.world.nowMs, node.caller !== undefined]
-      const candidate = { name, leaseMs, begunMs, isRemote, grant: undefined, saving: undefined, savingSinceMs: 0 }
-      this.#candidates.set(keyOf(node, input.op), candidate)
+    if (input.kind === 'compete') this.#began(node, input)
+    else if (input.kind === 'releaseLease') {
+      const grant = this.#grantWith(input.name, input.attempt)
+      if (grant !== undefined) grant.isOver = true
     } else if (input.kind === 'saveLease') {
       const candidate = this.#candidates.get(keyOf(node, input.op))
       if (candidate !== undefined) this.#saving(candidate, input.value)
@@ -103,10 +108,10 @@ export class Leases extends SceneChecker implements Checker {
     this.sample()
   }
 
-  leaseHeld(name: string, lease: ClientLease): void {
+  leaseHeld(client: LeaseClient, lease: ClientLease): void {
     const grant = this.#grantsOf(lease.name).findLast(({ token }) => token === lease.token)
     if (grant === undefined) return
-    grant.client = { name, lease }
+    grant.client = { ...client, lease }
     this.#ofClients.add(grant)
   }
 
@@ -119,6 +124,26 @@ export class Leases extends SceneChecker implements Checker {
         throw this.broken(`${client.name} holds ${name} with ${token} after ${later.node.name} got ${later.token}`)
       if (client?.lease.signal.aborted && !client.lease.isKept) this.#ofClients.delete(grant)
     }
+  }
+
+  #began(node: SimNode, { op, name, leaseMs, isRemote, resumes }: Extract<Input, { readonly kind: 'compete' }>): void {
+    const generation = resumes?.generation ?? 0
+    const grant = resumes && this.#grantWith(name, resumes.attempt)
+    if (grant !== undefined) grant.generation = Math.max(grant.generation, generation)
+    this.#candidates.set(keyOf(node, op), {
+      name,
+      leaseMs,
+      begunMs: this.scene.world.nowMs,
+      isRemote: isRemote === true || resumes !== undefined,
+      generation,
+      grant,
+      saving: undefined,
+      savingSinceMs: 0,
+    })
+  }
+
+  #grantWith(name: string, attempt: number): Grant | undefined {
+    return this.#grantsOf(name).findLast((grant) => grant.attempt === attempt)
   }
 
   #grantsOf(name: string): Grant[] {
@@ -139,18 +164,22 @@ export class Leases extends SceneChecker implements Checker {
     if (!this.#savesAnyValue(candidate)) {
       candidate.saving = countIn(value)
       candidate.savingSinceMs = this.scene.world.nowMs
-    } else if (candidate.grant !== undefined) this.#userStates.saving(candidate.grant, value)
+    } else if (candidate.grant !== undefined) this.#userStates.saving(candidate.grant, candidate.generation, value)
   }
 
   #handleLeaseEvent(node: SimNode, candidate: Candidate, event: LeaseEvent): void {
-    const { grant } = candidate
+    const { grant, generation } = candidate
     if (event.kind === 'held') this.#won(node, candidate, event)
     else if (grant === undefined) return
-    else if (event.kind === 'lost') grant.isOver = true
-    else if (event.kind === 'renewed') this.#renewed(grant, event.deadlineMs)
-    else if (event.kind === 'saved' && this.#savesAnyValue(candidate))
-      this.#userStates.saved(grant, event.value, this.scene.world.nowMs)
-    else if (event.kind === 'saved') this.#saved(grant, candidate)
+    else if (event.kind === 'lost') grant.isOver ||= generation === 0
+    else if (event.kind === 'renewed' && generation === 0) this.#renewed(grant, event.deadlineMs)
+    else if (event.kind === 'renewed' || event.kind === 'resumed') {
+      // Voters also renew a stale attempt. That does no harm unless its client believes it, which `sample` finds.
+      grant.latest = renewalOf(node, event.deadlineMs, grant.leaseMs)
+    } else if (event.kind === 'saved' && !this.#savesAnyValue(candidate)) this.#saved(grant, candidate)
+    // A client that has moved on never hears of this save.
+    else if (event.kind === 'saved' && generation === grant.generation)
+      this.#userStates.saved(grant, generation, event.value, this.scene.world.nowMs)
   }
 
   #won(node: SimNode, candidate: Candidate, event: Extract<LeaseEvent, { readonly kind: 'held' }>): void {
@@ -159,6 +188,8 @@ export class Leases extends SceneChecker implements Checker {
     const grant: Grant = {
       name,
       token,
+      attempt: event.attempt,
+      generation: 0,
       node,
       host: node.host,
       founders: node.host?.founders ?? [],
@@ -203,9 +234,10 @@ export class Leases extends SceneChecker implements Checker {
   /**
    * Whether clock drift may have expired the lease of `earlier` at a voter before it expired at its holder. Since the
    * last successful renewal, the voter's clock must have gained more than the tolerance for a whole lease time, or for
-   * the time that the holder has counted if that is longer.
+   * the time that the holder has counted if that is longer. Or both clocks of its client have stood still.
    */
-  #hasDrifted({ latest, leaseMs }: Grant, later: Grant): boolean {
+  #hasDrifted({ latest, leaseMs, client }: Grant, later: Grant): boolean {
+    if (client !== undefined && client.clock.wallMs() < this.scene.world.nowMs) return true
     const countedBy = ({ clock }: SimNode): number => clock.monoMs() - clock.monoMsAt(latest.askedMs)
     const holderMs = Math.min(countedBy(latest.node), this.scene.world.nowMs - latest.askedMs)
     const isVoter = ({ name }: SimNode): boolean => latest.voters.includes(name) || later.latest.voters.includes(name)
@@ -227,6 +259,8 @@ export class Leases extends SceneChecker implements Checker {
   }
 
   #renewed(grant: Grant, deadlineMs: number): void {
+    // The node may not know that its client has released the lease elsewhere.
+    if (grant.isOver) return
     const { name, node, token } = grant
     grant.deadlineMs = deadlineMs
     grant.latest = renewalOf(node, deadlineMs, grant.leaseMs)

@@ -1,5 +1,5 @@
 /**
- * Part of I28, for a user's program, which may save any values in any order: a holder finds the last state that an earlier
+ * Part of I28, for a real client or a user's program, which may save any values in any order: a holder finds the last state that an earlier
  * holder has saved, or a later one whose save was not confirmed. The simulator's own holders save a rising counter
  * instead, which allows a stricter check.
  */
@@ -13,6 +13,8 @@ interface Holder {
 
 interface Attempt<H> {
   readonly holder: H
+  /** How often the holder had asked to resume its lease. A late save of an earlier generation must not win. */
+  readonly generation: number
   readonly text: string
   /** The true time of the confirmation. */
   savedMs: number | undefined
@@ -22,14 +24,19 @@ export class SavedStates<H extends Holder> {
   /** Name of a lease → its saves, in the order of their beginnings. */
   readonly #attempts = new Map<string, Attempt<H>[]>()
 
-  saving(holder: H, value: Uint8Array): void {
-    getOrInsert(this.#attempts, holder.name, () => []).push({ holder, text: textOf(value), savedMs: undefined })
+  saving(holder: H, generation: number, value: Uint8Array): void {
+    getOrInsert(this.#attempts, holder.name, () => []).push({
+      holder,
+      generation,
+      text: textOf(value),
+      savedMs: undefined,
+    })
   }
 
-  saved(holder: H, value: Uint8Array | undefined, nowMs: number): void {
+  saved(holder: H, generation: number, value: Uint8Array | undefined, nowMs: number): void {
     const text = textOf(value)
     const isConfirmed = (one: Attempt<H>): boolean =>
-      one.holder === holder && one.text === text && one.savedMs === undefined
+      one.holder === holder && one.generation === generation && one.text === text && one.savedMs === undefined
     const attempt = this.#attempts.get(holder.name)?.find(isConfirmed)
     if (attempt !== undefined) attempt.savedMs = nowMs
   }
@@ -40,7 +47,9 @@ export class SavedStates<H extends Holder> {
     state: Uint8Array | undefined,
     isDue: (holder: H, savedMs: number) => boolean,
   ): string | undefined {
-    const attempts = (this.#attempts.get(name) ?? []).toSorted((one, other) => one.holder.token - other.holder.token)
+    const attempts = (this.#attempts.get(name) ?? []).toSorted(
+      (one, other) => one.holder.token - other.holder.token || one.generation - other.generation,
+    )
     const dueAt = attempts.findLastIndex(({ holder, savedMs }) => savedMs !== undefined && isDue(holder, savedMs))
     const due = attempts[dueAt]
     const found = textOf(state)

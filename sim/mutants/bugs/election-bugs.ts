@@ -40,8 +40,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     rule: 'deadline',
     text: 'A holder measures its lease from the response instead of the request.',
     file: 'src/core/election/leases/candidate.ts',
-    find: 'this.#votes[seat] = { incarnation, number, sentMs, state };',
-    replace: 'this.#votes[seat] = { incarnation, number, sentMs: now.monoMs, state };',
+    find: 'this.#votes[seat] = vote;',
+    replace: 'this.#votes[seat] = { ...vote, sentMs: now.monoMs };',
   },
   {
     ...LEASES,

@@ -23,6 +23,7 @@ import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { READINESS_BUGS } from './readiness-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { RELAY_BUGS } from './relay-bugs.ts'
+import { RESUMPTION_BUGS } from './resumption-bugs.ts'
 import { RETURN_BUGS } from './return-bugs.ts'
 import { REVERT_BUGS } from './revert-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
@@ -37,6 +38,7 @@ import { WRITING_BUGS } from './writing-bugs.ts'
 export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   agreement: AGREEMENT_BUGS,
   election: ELECTION_BUGS,
+  'resumed leases': RESUMPTION_BUGS,
   reconfiguration: RECONFIGURATION_BUGS,
   collection: COLLECTION_BUGS,
   memory: MEMORY_BUGS,

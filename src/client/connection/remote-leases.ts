@@ -1,17 +1,20 @@
 /**
  * A client's lease candidates, on the node that `quorum-route.ts` chooses. The client long-polls for events. It
  * measures the remaining lease time from when it sent each poll, so its deadline is never later than the node's. If it
- * loses its node, the lease is no longer renewed, but stays valid until that deadline, or until the client finds
- * another cluster.
+ * loses its candidate, a holder resumes the lease at the same node or the next one. The lease ends at its deadline if that
+ * fails, or when the client finds another cluster. `core/election/README.md` has the rules.
  */
 
-import { HearsayError } from '../../core/errors.ts'
+import { GENERATION_MAX } from '../../core/election/base/election-ports.ts'
+import { type ErrorCode, HearsayError } from '../../core/errors.ts'
+import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
 import type { OriginId } from '../../core/model/origin.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
 import type { LeaseReport } from '../../wire/client/messages.ts'
 import type { LeaseSource } from '../leases/lease-source.ts'
 import { onOtherCluster } from './lease-cluster.ts'
+import { LeaseReleases } from './lease-releases.ts'
 import type { PendingCalls } from './pending-calls.ts'
 import type { QuorumRoute } from './quorum-route.ts'
 
@@ -24,13 +27,23 @@ const VOTERS_MS = 10_000
 const CONNECTED_MS = 20
 /** The delay before a candidate that has lost its node starts over. */
 const RETRY_MS = 300
+/** After these errors of a request, the next poll fails too. */
+const CANDIDATE_GONE: readonly ErrorCode[] = ['ERR_UNREACHABLE', 'ERR_NOT_READY', 'ERR_NOT_ALLOWED', 'ERR_LEASE_LOST']
 
 type Held = Extract<LeaseEvent, { readonly kind: 'held' }>
+
+/** What any node needs to renew or release a lease. Older nodes do not tell the attempt. */
+interface Grant {
+  readonly attempt: number
+  readonly token: number
+  readonly leaseMs: number
+}
 
 export class RemoteLeases implements LeaseSource {
   readonly clock: Clock
   readonly timers: Timers
   readonly route: QuorumRoute
+  readonly releases: LeaseReleases
   readonly nodeName = (): string | undefined => this.route.homeLink.node?.name
   #lastId = 0
 
@@ -38,6 +51,7 @@ export class RemoteLeases implements LeaseSource {
     this.route = route
     this.clock = clock
     this.timers = timers
+    this.releases = new LeaseReleases(route, clock, timers)
   }
 
   compete(name: string, leaseMs: number, listener: LeaseListener): LeaseHandle {
@@ -50,6 +64,10 @@ export class RemoteLeases implements LeaseSource {
 
   requestVoters(name: string): Promise<unknown> {
     return this.route.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
+  }
+
+  untilReleased(): Promise<void> {
+    return this.releases.untilSent()
   }
 
   initialDelayEndMs(): number | undefined {
@@ -82,7 +100,13 @@ class RemoteLease implements LeaseHandle {
   #seen = 0
   /** Whether the node may know the candidate. */
   #hasPolled = false
-  #isHeld = false
+  /** `resuming`: the caller holds the lease, but no candidate is known to renew it. */
+  #phase: 'waiting' | 'holding' | 'resuming' = 'waiting'
+  #grant: Grant | undefined
+  /** The number of requests to resume the lease. */
+  #generation = 0
+  /** The deadline of the latest renewal, monotonic ms. */
+  #deadlineMs = Number.NEGATIVE_INFINITY
   /** Why the node did not answer the latest request. */
   #failure: HearsayError | undefined
   /** A grant that had expired by the time it arrived. It is reported with the next renewal. */
@@ -107,26 +131,43 @@ class RemoteLease implements LeaseHandle {
     while (!this.#over.signal.aborted) {
       if (!this.#hasPolled) this.#calls = this.#source.route.callsForLease()
       // Wait for the connection first, or that time would be deducted from the lease.
-      if (!this.#isHeld && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
+      if (this.#phase !== 'holding' && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
         await this.#pause(CONNECTED_MS)
         continue
       }
       try {
+        if (this.#grant !== undefined && !this.#hasPolled) await this.#resume(this.#grant)
         await this.#poll()
       } catch (error) {
         if (this.#over.signal.aborted) return
+        // A holder has little time, so its first try does not wait.
+        const mustWait = this.#phase !== 'holding'
         this.#fail(error as HearsayError)
-        await this.#pause(RETRY_MS)
+        if (mustWait) await this.#pause(RETRY_MS)
       }
     }
   }
 
+  async #resume(grant: Grant): Promise<void> {
+    this.#generation++
+    const lease = { lease: this.#id, name: this.#request.name, ...grant, generation: this.#generation }
+    await this.#calls.ask({ kind: 'resumeLease', ...lease }, 'done', { timeout: ANSWER_MS, signal: this.#over.signal })
+    this.#seen = 1
+  }
+
   resign(): Promise<void> | undefined {
+    if (this.#grant !== undefined) return this.#release(this.#grant)
     // Without a connection, the node notices by itself that nobody renews the lease.
     const isGone = this.#over.signal.aborted || this.#calls.trouble !== undefined
     const told = isGone ? undefined : this.#send({ kind: 'resignLease', lease: this.#id }).catch(() => {})
     this.abandon()
     return told
+  }
+
+  #release({ attempt, leaseMs }: Grant): Promise<void> | undefined {
+    this.abandon()
+    const release = { kind: 'releaseLease', lease: this.#id, name: this.#request.name, attempt } as const
+    return this.#source.releases.send(release, leaseMs, this.#calls)
   }
 
   /** Stops polling, so the node lets the lease expire. */
@@ -138,7 +179,17 @@ class RemoteLease implements LeaseHandle {
   async save(value: Uint8Array): Promise<void> {
     if (this.#over.signal.aborted)
       throw new HearsayError('ERR_LEASE_LOST', `the node that renewed ${this.#request.name} does not answer any more`)
-    await this.#send({ kind: 'saveLease', lease: this.#id, value })
+    // The holder repeats the call when the lease has been resumed.
+    if (this.#phase === 'resuming') return
+    const lease = this.#id
+    try {
+      await this.#send({ kind: 'saveLease', lease, value })
+    } catch (error) {
+      const { code, maybeApplied } = error as HearsayError
+      // If the request was sent, its event arrives unless a poll fails.
+      const willSettle = maybeApplied || CANDIDATE_GONE.includes(code) || lease !== this.#id
+      if (this.#grant === undefined || !willSettle) throw error
+    }
   }
 
   get trouble(): HearsayError | undefined {
@@ -157,7 +208,10 @@ class RemoteLease implements LeaseHandle {
     if (!Array.isArray(report)) throw new HearsayError('ERR_PROTOCOL', 'the node did not answer with a list')
     this.#failure = undefined
     // The connection may have closed right after its answer.
-    this.#founders = (this.#source.route.nodeOf(this.#calls) ?? askedNode)?.founders ?? []
+    const founders = (this.#source.route.nodeOf(this.#calls) ?? askedNode)?.founders ?? []
+    if (this.#phase === 'resuming' && !hasCommon(founders, this.#founders))
+      throw new HearsayError('ERR_LEASE_LOST', 'the node may belong to another cluster')
+    this.#founders = founders
     // The monotonic clock may stop while the machine is suspended.
     const asleepMs = Math.max(0, clock.wallMs() - sentWallMs - (clock.monoMs() - sentMs))
     for (const one of report as readonly LeaseReport[])
@@ -167,17 +221,32 @@ class RemoteLease implements LeaseHandle {
   #handleReport(report: LeaseReport, sentMs: number): void {
     this.#seen = report.number
     let event = eventOf(report, sentMs)
-    if (event.kind === 'lost' && !this.#isHeld) throw new HearsayError('ERR_LEASE_LOST', 'the lease was over too early')
+    if (event.kind === 'lost' && this.#phase === 'waiting')
+      throw new HearsayError('ERR_LEASE_LOST', 'the lease was over too early')
     if (event.kind === 'held') this.#late = event
     if (this.#late !== undefined && (event.kind === 'held' || event.kind === 'renewed')) {
       if (event.deadlineMs <= this.#source.clock.monoMs()) return
       event = { ...this.#late, deadlineMs: event.deadlineMs }
-      this.#late = undefined
-      this.#isHeld = true
-      this.#endWithCluster()
+      this.#granted(event)
     }
-    if (event.kind === 'lost') this.#over.abort()
+    if (event.kind === 'resumed') this.#phase = 'holding'
+    if ('deadlineMs' in event) this.#deadlineMs = event.deadlineMs
+    if (event.kind === 'lost') this.#lost()
     this.#listener(event)
+  }
+
+  #granted({ attempt, token }: Held): void {
+    const { leaseMs } = this.#request
+    if (attempt !== undefined && leaseMs !== undefined) this.#grant = { attempt, token, leaseMs }
+    this.#late = undefined
+    this.#phase = 'holding'
+    this.#endWithCluster()
+  }
+
+  /** Before its deadline, the caller is only now told to stop its work. The votes must then expire. */
+  #lost(): void {
+    if (this.#source.clock.monoMs() < this.#deadlineMs) this.#grant = undefined
+    this.#over.abort()
   }
 
   #endWithCluster(): void {
@@ -188,15 +257,19 @@ class RemoteLease implements LeaseHandle {
     this.#stopObserving = onOtherCluster(route.homeLink, this.#founders, () => timers.afterTurn(end))
   }
 
-  /** Handles a failed poll. A candidate that does not hold the lease starts over, unless the error is permanent. */
+  /**
+   * Handles a failed poll. A candidate that does not hold the lease starts over, unless the error is permanent. A holder
+   * tries to resume the lease, until its caller ends it at the deadline.
+   */
   #fail(failure: HearsayError): void {
     this.#failure = failure
     this.#source.route.failed(this.#calls, failure)
     const { code, retryable, maybeApplied } = failure
     const mayPass = retryable || maybeApplied || code === 'ERR_LEASE_LOST'
     const isFinal = !mayPass || code === 'ERR_OVERLOADED' || this.#calls.refusal !== undefined
-    if (this.#isHeld || isFinal) this.#over.abort()
-    if (isFinal && !this.#isHeld) this.#listener(failure)
+    if (this.#grant !== undefined && this.#generation < GENERATION_MAX) this.#phase = 'resuming'
+    else if (this.#phase !== 'waiting' || isFinal) this.#over.abort()
+    if (isFinal && this.#phase === 'waiting') this.#listener(failure)
     this.#id = this.#source.nextId()
     this.#seen = 0
     this.#hasPolled = false
@@ -220,9 +293,9 @@ function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
     case 'error':
       throw new HearsayError(code, message)
     case 'held':
-      return { kind, token, deadlineMs, state: value }
+      return { kind, token, deadlineMs, state: value, attempt: report.attempt }
     case 'renewed':
-      return { kind, deadlineMs }
+      return report.isResumed === true ? { kind: 'resumed', deadlineMs, state: value } : { kind, deadlineMs }
     case 'waiting':
       return { kind, holder: holder || undefined, isKept: isKept === true, isTaken, reason }
     case 'leader':

@@ -105,6 +105,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
         for (const lease of works.keys()) lease.abandon()
       }
       await Promise.all(released)
+      await source.untilReleased?.()
     },
   }
 }
@@ -268,7 +269,7 @@ function acquireLease<V>(
       } else if (event.kind === 'waiting') {
         news = event
         if (isTry && event.isTaken === true) fail(lateError(name, timeout, news))
-      } else if (event.kind === 'held') {
+      } else if (event.kind === 'held' && !isOver) {
         end()
         lease = new HeldLease(source, codec, name, handle, event)
         resolve(lease)

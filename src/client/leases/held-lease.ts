@@ -149,6 +149,7 @@ export class HeldLease<V> implements Lease<V> {
   hear(event: LeaseEvent | HearsayError): void {
     if (event instanceof HearsayError) this.#end(event)
     else if (event.kind === 'renewed') this.#extend(event.deadlineMs)
+    else if (event.kind === 'resumed') this.#resumed(event.deadlineMs, event.state)
     else if (event.kind === 'lost') this.#end(this.#lost(false))
     else if (event.kind === 'saved') {
       const [saved] = this.#saving
@@ -161,7 +162,21 @@ export class HeldLease<V> implements Lease<V> {
     }
   }
 
+  /** Another candidate renews the lease now. It has not seen an unconfirmed `save`. */
+  #resumed(deadlineMs: number, found: Uint8Array | undefined): void {
+    this.#extend(deadlineMs)
+    if (!this.isHeld) return
+    // The rule `unchanged`: if both clocks have stood still, only the state shows that there was another holder.
+    const isOwn = isSame(found, this.#state) || (found !== undefined && isSame(found, this.#saving[0]?.value))
+    if (isOwn) this.#saveFirst()
+    else {
+      this.abandon()
+      this.interrupt(this.#lost(false))
+    }
+  }
+
   #extend(deadlineMs: number): void {
+    // The rule `unbroken`: after the deadline, somebody else may have held the lease.
     if (this.#deadlineMs > 0 && !this.isKept) return
     this.#deadlineMs = deadlineMs
     this.#deadlineWallMs = this.#source.clock.wallMs() + deadlineMs - this.#source.clock.monoMs()
@@ -191,6 +206,7 @@ export class HeldLease<V> implements Lease<V> {
   }
 }
 
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
+function isSame(one: Uint8Array | undefined, other: Uint8Array | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other
   return one.length === other.length && one.every((byte, at) => byte === other[at])
 }

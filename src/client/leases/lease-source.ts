@@ -11,6 +11,8 @@ export interface LeaseSource extends InitialDelay, CallTarget {
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle
   /** Resolves when the cluster has voters, selecting automatic ones if necessary. `name` is the lease that needs them. */
   requestVoters(name: string): Promise<unknown>
+  /** Waits briefly for the releases that have not reached a node yet. */
+  untilReleased?(): Promise<void>
   /** Reports which node holds the lease. */
   watch(name: string, tell: LeaseListener): LeaseHandle
 }

@@ -58,7 +58,7 @@ export interface Lease<V = unknown> extends AsyncDisposable {
 
 /** The holder of a lease, as the voters know it. */
 export interface LeaseHolder {
-  /** The node through which the holder acquired the lease; `undefined` if nobody holds it. */
+  /** The node through which the holder renews the lease; `undefined` if nobody holds it. */
   readonly node: string | undefined
   readonly token: number | undefined
 }
@@ -66,7 +66,8 @@ export interface LeaseHolder {
 /** Leader election and locks. `ERR_NO_VOTERS`: the cluster has no voters yet, see the option `voters` of a node. */
 export interface Elections<V = unknown> {
   /**
-   * Waits until this caller holds the lease, and returns it. The node renews the lease until `release`.
+   * Waits until this caller holds the lease, and returns it. The node renews the lease until `release`. A client
+   * keeps it through a failover, if it reaches a node with a quorum before the lease expires.
    *
    * `ERR_LEASE_HELD`: another holder kept it until the timeout. `ERR_NO_MAJORITY`: too few voters answered.
    * `ERR_OVERLOADED`: the voters remember 750 other names.

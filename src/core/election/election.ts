@@ -360,26 +360,45 @@ export class Election {
   }
 
   take(input: LeaseInput, now: Now): void {
-    const { op } = input
     switch (input.kind) {
       case 'compete':
       case 'watchLease':
         this.#begin(input, now)
         break
-      case 'abandonLease':
-        // Nothing is released, so the voters keep the lease until it expires.
-        this.#calls.delete(op)
-        break
       case 'saveLease':
-        this.#calls.get(op)?.save?.(input.value, now)
+        this.#calls.get(input.op)?.save?.(input.value, now)
         break
       case 'resign':
-        this.#awaitingVoters.delete(op)
-        this.#calls.get(op)?.resign?.()
-        this.#calls.delete(op)
+        this.#calls.get(input.op)?.resign?.()
+        this.#forget(input.op)
+        break
+      case 'abandonLease':
+        // Nothing is released, so the voters keep the lease until it expires.
+        this.#forget(input.op)
+        break
+      case 'releaseLease':
+        this.#releaseAttempt(input.name, input.attempt)
         break
     }
     this.#finishStep(now)
+  }
+
+  /** The rule `abandon`: a call that still awaits the voters would otherwise begin later, and renew for ever. */
+  #forget(op: number): void {
+    this.#awaitingVoters.delete(op)
+    this.#calls.delete(op)
+  }
+
+  #releaseAttempt(name: string, attempt: number): void {
+    this.#endCandidatesOf(name, attempt)
+    if (this.#mailbox.hasReleased(name, attempt)) return
+    const release = { kind: 'release', name, candidate: ++this.#ownCall, attempt, ticket: undefined } as const
+    for (const voter of this.#voters.names) this.#mailbox.send(voter, release)
+  }
+
+  /** The rule `released`: a candidate that has missed the move of its client would take the votes again. */
+  #endCandidatesOf(name: string, attempt: number): void {
+    for (const call of this.#calls.values()) call.released?.(name, attempt)
   }
 
   #begin(request: LeaseRequest, now: Now): void {
@@ -522,6 +541,7 @@ export class Election {
         else this.#ownSeat.receive(from, message, now)
         break
       case 'release':
+        if (message.ticket === undefined) this.#endCandidatesOf(message.name, message.attempt)
         this.#ownSeat.receive(from, message, now)
         break
       case 'held':

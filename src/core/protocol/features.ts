@@ -73,6 +73,7 @@ const TABLE = {
   spare: { to: 'clients', since: '0.8.0' },
   drain: { to: 'clients', since: '0.8.0' },
   revertTerms: { to: 'clients', since: '0.8.0' },
+  resumeLease: { to: 'clients', since: '0.9.0' },
 } as const
 
 export type FeatureWord = keyof typeof TABLE

@@ -3,7 +3,7 @@
  * limits it checks.
  */
 
-import { LEASE_MS_MAX, LEASE_MS_MIN, STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
+import { GENERATION_MAX, LEASE_MS_MAX, LEASE_MS_MIN, STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
 import type { KeyRange } from '../../core/model/key-range.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
@@ -25,6 +25,7 @@ import {
 } from '../encoding/field.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import {
+  ATTEMPT_MAX,
   BOUND_BYTES_MAX,
   CELLS_MAX,
   COVERED_MAX,
@@ -46,11 +47,13 @@ const ID = integer(1, ID_MAX)
 const SCORE_BYTES_MAX = 32
 
 const FIELDS: { readonly [T in keyof FieldTypes]: FieldReader<FieldTypes[T]> } = {
+  attempt: integer(1, ATTEMPT_MAX),
   boolean: BOOLEAN,
   cells: integer(1, CELLS_MAX),
   count: integer(0),
   cursor: { width: 4, read: (reader) => (skipNils(reader, 4, 'the cursor') ? undefined : readCursor(reader)) },
   'element?': optional(text(KEY_BYTES_MAX)),
+  generation: integer(1, GENERATION_MAX),
   id: ID,
   'id?': optional(ID),
   key: KEY,

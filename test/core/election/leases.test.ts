@@ -216,3 +216,16 @@ it('frees the votes that slow disks have delayed past a round, when their candid
   run(100, a, b, c, d)
   expect(tokens(a, next)).toHaveLength(1)
 })
+
+it('keeps a resumed lease when the first save of the former node arrives late', () => {
+  const [a, b, c, d] = voters()
+  d.step({ kind: 'compete', op: 90, name: 'job', leaseMs: LEASE_MS, isRemote: true })
+  run(200, a, b, c, d)
+  const [held] = d.leaseEvents.flatMap(({ event }) => (event.kind === 'held' ? event : []))
+  const { token = 0, attempt = 0 } = held ?? {}
+  a.step({ kind: 'compete', op: 91, name: 'job', leaseMs: LEASE_MS, resumes: { attempt, token, generation: 1 } })
+  run(200, a, b, c, d)
+  d.step({ kind: 'saveLease', op: 90, value: Buffer.from('late') })
+  run(LEASE_MS / 2, a, b, c, d)
+  expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['resumed', 'renewed']))
+})

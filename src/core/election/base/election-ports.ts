@@ -60,6 +60,8 @@ export const VOTER_MARGIN = 1.1
 /** The shortest and the longest lease, ms. */
 export const LEASE_MS_MIN = 2_000
 export const LEASE_MS_MAX = 60_000
+/** How often a client may ask to resume one lease. The counts of saved states then stay safe integers. */
+export const GENERATION_MAX: number = 2 ** 20
 /** Only the holder of this lease changes the voters. Its saved state is the configuration. */
 export const CONFIGURATION_LEASE = 'hearsay/voters'
 /** How long a newly frozen voter waits for agreed writes in flight. */

@@ -68,6 +68,11 @@ export class Mailbox {
     for (const { release } of this.#recentReleases.values()) for (const voter of voters) this.#deliver(voter, release)
   }
 
+  /** Whether this node has recently told the voters to release the attempt. */
+  hasReleased(name: string, attempt: number): boolean {
+    return this.#recentReleases.get(attempt)?.release.name === name
+  }
+
   #noteRelease(release: Release): void {
     const recent = this.#recentReleases
     if (recent.has(release.attempt)) return

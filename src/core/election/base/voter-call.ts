@@ -22,6 +22,8 @@ export interface VoterCall {
   save?(value: Uint8Array, now: Now): void
   /** Called when the machine may have been suspended, which can stop its monotonic clock. */
   interrupt?(now: Now): void
+  /** Called when this node learns that the attempt has been released for good. */
+  released?(name: string, attempt: number): void
   /** Releases the lease, or stops waiting for it. A holder must stop its work first. */
   resign?(): void
 }

@@ -1,14 +1,17 @@
 /**
  * Acquires and renews a lease for one caller. The candidate wins when a quorum votes for it with the same number, which
  * becomes its fencing token. The lease time is measured from when the candidate sent its request, not from the answers.
+ *
+ * Voters know a holder only by its attempt. So a candidate can also resume the lease of a client that has lost its node.
  */
 
 import type { Held, LeaseState } from '../../protocol/election-message.ts'
-import type { LeaseEvent, LeaseInput, Now } from '../../protocol/step.ts'
+import type { LeaseEvent, LeaseInput, Now, ResumedLease } from '../../protocol/step.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
 import { Refusals, type Waiting } from './refusals.ts'
+import { GENERATION_COUNTS, RESUMING_NUMBER, Resumption } from './resumption.ts'
 
 /**
  * The timeout of the first attempt, as a fraction of the lease time. It doubles after each timeout, up to
@@ -39,8 +42,14 @@ export class Candidate implements VoterCall {
   readonly #emit: (event: CandidateEvent) => void
   /** Its place in the queues of the voters. */
   readonly #ticket: number
-  /** `waiting`: the last attempt failed. `opening`: the lease is won, but the inherited state is not yet stored on a quorum. */
-  #phase: 'asking' | 'waiting' | 'opening' | 'holding' | 'over' = 'waiting'
+  /**
+   * `waiting`: the last attempt failed. `resuming`: a resumed lease lacks its first quorum. `opening`: the lease is won,
+   * but the inherited state is not yet stored on a quorum.
+   */
+  #phase: 'asking' | 'waiting' | 'resuming' | 'opening' | 'holding' | 'over' = 'waiting'
+  #resumption: Resumption | undefined
+  /** Whether a client may know the attempt. */
+  #isShared = false
   /** The recent attempts. A late vote for an earlier one is released. */
   readonly #attempts = new Set<number>()
   #attempt = -1
@@ -68,7 +77,20 @@ export class Candidate implements VoterCall {
     this.#emit = emit
     this.#refusals = new Refusals(ports)
     this.#ticket = ports.timestamp(now)
-    this.#startAttempt(now)
+    if (request.resumes === undefined) this.#startAttempt(now)
+    else this.#resume(request.resumes, now)
+  }
+
+  #resume(lease: ResumedLease, now: Now): void {
+    this.#phase = 'resuming'
+    this.#resumption = new Resumption(lease, this.#ports.randomId(), now.monoMs)
+    this.#isShared = true
+    this.#attempt = lease.attempt
+    this.#token = lease.token
+    this.#number = RESUMING_NUMBER
+    // The first quorum confirms at least this deadline, and nobody is told of it before.
+    this.#deadlineMs = Math.floor(now.monoMs) + this.#request.leaseMs
+    this.#renew(now)
   }
 
   tokenOf(name: string): number | undefined {
@@ -76,7 +98,7 @@ export class Candidate implements VoterCall {
   }
 
   get isHolder(): boolean {
-    return this.#phase === 'holding' || this.#phase === 'opening'
+    return this.#phase === 'holding' || this.#phase === 'opening' || this.#phase === 'resuming'
   }
 
   /** The number under which the latest state was written. After the event `saved`, a quorum has it under this number. */
@@ -114,6 +136,8 @@ export class Candidate implements VoterCall {
 
   held(from: string, answer: Held, now: Now): void {
     const { attempt, isVote, seat } = answer
+    const sentMs = this.#resumption === undefined ? answer.sentMs : this.#resumption.sentMsOf(answer.sentMs, now.monoMs)
+    if (sentMs === undefined) return
     const isCurrent = attempt === this.#attempt && this.#phase !== 'over'
     if (!isCurrent || (this.#phase === 'waiting' && isVote)) {
       if (isVote && this.#attempts.has(attempt)) this.#release(from, attempt, this.#phase === 'waiting')
@@ -126,8 +150,9 @@ export class Candidate implements VoterCall {
     }
     this.#refusals.delete(seat)
     const former = this.#votes[seat]
-    const { incarnation, number, sentMs, state } = answer
-    if (former === undefined || !isOlder(answer, former)) this.#votes[seat] = { incarnation, number, sentMs, state }
+    const { incarnation, number, state } = answer
+    const vote = { incarnation, number, sentMs, state }
+    if (former === undefined || !isOlder(vote, former)) this.#votes[seat] = vote
     this.#countVotes(now)
     this.#checkRefusals(now)
   }
@@ -200,9 +225,11 @@ export class Candidate implements VoterCall {
       // one.
       if (newest === undefined || upToDate.length >= quorumSize) this.#open()
       else this.#write(newest.value, now)
+    } else if (this.#phase === 'resuming') {
+      if (this.#resumption?.mayContinue(number, newest)) this.#takeOver(number, newest, now)
+      else this.#lose()
     } else if (this.isHolder) {
-      // Another candidate has saved state since, which is possible only if clocks drift beyond the margin.
-      if (newest !== undefined && isNewer(newest, this.#state)) this.#lose()
+      if (newest !== undefined && this.#isSupersededBy(newest)) this.#lose()
       else if (number > this.#promised) {
         this.#promised = number
         this.#number = number
@@ -213,10 +240,35 @@ export class Candidate implements VoterCall {
     }
   }
 
+  /** The rule `generation`: once the state is written back, no write of an earlier candidate can replace it. */
+  #takeOver(number: number, newest: LeaseState | undefined, now: Now): void {
+    this.#phase = 'opening'
+    this.#number = number
+    this.#promised = number
+    this.#state = newest
+    if (newest === undefined) this.#open()
+    else this.#write(newest.value, now)
+  }
+
+  /**
+   * Whether a later generation has saved this state, or another holder, which is possible only if clocks drift beyond
+   * the margin. A late first save of an earlier generation is harmless, since the client repeats it.
+   */
+  #isSupersededBy(state: LeaseState): boolean {
+    const isOfEarlierGeneration = state.number === this.#promised && state.count <= this.#baseCount
+    return isNewer(state, this.#state) && !isOfEarlierGeneration
+  }
+
+  get #baseCount(): number {
+    return this.#resumption?.baseCount ?? 0
+  }
+
   #open(): void {
     this.#phase = 'holding'
-    const { value } = this.#state ?? {}
-    this.#emit({ kind: 'held', token: this.#token, deadlineMs: this.#deadlineMs, state: value })
+    this.#isShared ||= this.#request.isRemote === true
+    const lease = { deadlineMs: this.#deadlineMs, state: this.#state?.value }
+    if (this.#resumption !== undefined) this.#emit({ kind: 'resumed', ...lease })
+    else this.#emit({ kind: 'held', token: this.#token, attempt: this.#isShared ? this.#attempt : undefined, ...lease })
   }
 
   #saved(): void {
@@ -236,7 +288,11 @@ export class Candidate implements VoterCall {
   }
 
   #write(value: Uint8Array, now: Now): void {
-    const count = this.#state?.number === this.#promised ? this.#state.count + 1 : 1
+    const count = Math.max(this.#baseCount, this.#state?.number === this.#promised ? this.#state.count : 0) + 1
+    if (this.#isShared && count > this.#baseCount + GENERATION_COUNTS) {
+      this.#lose()
+      return
+    }
     this.#state = { number: this.#promised, count, value }
     this.#isSaved = false
     this.#ask(now)
@@ -246,6 +302,10 @@ export class Candidate implements VoterCall {
   interrupt(now: Now): void {
     if (this.isHolder) this.#lose()
     else if (this.#phase === 'asking') this.#wait(now)
+  }
+
+  released(name: string, attempt: number): void {
+    if (attempt === this.#attempt && name === this.#request.name && this.#isShared) this.#lose()
   }
 
   resign(): void {
@@ -270,13 +330,15 @@ export class Candidate implements VoterCall {
   }
 
   #renew(now: Now): void {
-    this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
+    // The client of a resumed lease has little time left.
+    const isUrgent = this.#resumption !== undefined && this.#phase !== 'holding'
+    this.#dueMs = now.monoMs + this.#request.leaseMs * (isUrgent ? ROUND_SHARE : RENEWAL_SHARE)
     this.#ask(now)
   }
 
   /** Asks one voter, or all. */
   #ask({ monoMs }: Now, only?: number): void {
-    const sentMs = Math.floor(monoMs)
+    const sentMs = this.#resumption?.stampOf(Math.floor(monoMs)) ?? Math.floor(monoMs)
     const { op: candidate, name, leaseMs } = this.#request
     const isPromised = this.isHolder && this.#state?.number === this.#promised && this.#number === this.#promised
     const state = isPromised ? this.#state : undefined
@@ -300,7 +362,9 @@ export class Candidate implements VoterCall {
 
   /** The caller may rely on the lease until its deadline, so the votes are not released before that. */
   #lose(now?: Now): void {
-    if (now !== undefined && now.monoMs >= this.#deadlineMs) this.resign()
+    const isExpired = now !== undefined && now.monoMs >= this.#deadlineMs
+    // The rule `unreleased`: a client that knows the attempt may have resumed it elsewhere.
+    if (isExpired && !this.#isShared) this.resign()
     this.#phase = 'over'
     this.#emit({ kind: 'lost' })
   }
