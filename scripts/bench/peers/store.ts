@@ -6,6 +6,8 @@ import type { Subprocess } from '../../support/subprocess.ts'
 export const HOST = '127.0.0.1'
 /** The time limit for a start, an election or a catch-up. */
 export const WAIT_MS = 30_000
+/** How long a lock outlives its holder. */
+export const LOCK_MS = 10_000
 
 export interface Member {
   readonly name: string
@@ -43,6 +45,8 @@ export interface Connection extends AsyncDisposable {
   putAndPublish?(key: string, value: Value): Promise<unknown>
   /** As durable as `put`. Without a token, it creates the key. Resolves with the next token, or rejects on a mismatch. */
   swap(key: string, value: Value, token: Token | undefined): Promise<Token>
+  /** Takes a free lock that expires with its holder, and resolves with its release. Rejects if the lock is held. */
+  lock?(name: string): Promise<() => Promise<unknown>>
   /** The prefix ends with a dot. The values may be stale, and in any order. */
   scan(prefix: string): Promise<Value[]>
   /** Resolves when the watch is active. It ends with the connection. */
@@ -70,6 +74,8 @@ export interface Requirements {
 export interface Store {
   /** Only peers have them. */
   readonly requirements?: Requirements
+  /** Whether its connections have `lock`. */
+  readonly hasLocks?: true
   /** Runs in the main process. Returns the servers in the order of their members, followed by any sentinels. */
   start(scope: Scope, cluster: Cluster): Promise<Subprocess[]>
   /** Runs in the application's process, and its resources end with that. */

@@ -62,6 +62,21 @@ export async function loneSwap(trial: Trial): Promise<Reading> {
   return reading
 }
 
+/** Each lock has a new name, as with one lock per order, and is released at once. */
+export async function locks(trial: Trial): Promise<Reading> {
+  const { lock } = trial.kv
+  assert.ok(lock)
+  const reading = await throughput(trial, async () => {
+    const release = await lock(newKey())
+    await release()
+  })
+  const name = newKey()
+  const release = await lock(name)
+  await assert.rejects(lock(name), 'a lock was granted twice')
+  await release()
+  return reading
+}
+
 export function scan(trial: Trial): Promise<Reading> {
   const serials = stockSerials(trial)
   return latency(trial, async (stopClock) => {

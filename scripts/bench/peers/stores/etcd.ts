@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { flagsOf, loadPackage, startServer } from '../installation.ts'
-import { type Connection, HOST, type Member, type Store, type Token, type Value } from '../store.ts'
+import { type Connection, HOST, LOCK_MS, type Member, type Store, type Token, type Value } from '../store.ts'
 
 const PROGRAM = 'etcd'
 /** By default, gRPC shares one socket among all clients of a process, and refuses a scan of more than 4 MiB. */
@@ -32,10 +32,12 @@ interface Client {
   put(key: string): { value(text: string): { exec(): Promise<unknown> } }
   if(key: string, field: 'Mod', relation: '==', revision: Token): Transaction
   watch(): { key(key: string): { create(): Promise<Watcher> } }
+  lock(key: string): { ttl(seconds: number): { acquire(): Promise<{ release(): Promise<void> }> } }
   close(): void
 }
 
 export const etcd: Store = {
+  hasLocks: true,
   requirements: {
     program: PROGRAM,
     versionMin: '3.4',
@@ -98,6 +100,13 @@ function connectionOf(client: Client): Connection {
         .commit()
       if (!result.succeeded) throw new Error(`${key} has another revision`)
       return result.header.revision
+    },
+    async lock(name) {
+      const lock = await client
+        .lock(name)
+        .ttl(LOCK_MS / 1_000)
+        .acquire()
+      return () => lock.release()
     },
     async scan(prefix) {
       const { kvs } = await client.getAll().prefix(prefix).serializable(true).exec()

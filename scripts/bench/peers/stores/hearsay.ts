@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Store as Calls, Version } from 'hearsay/client'
+import type { Store as Calls, Elections, Version } from 'hearsay/client'
 import type { Scope } from '../../../support/scope.ts'
 import { ServedNode } from '../../../support/served-node.ts'
 import { until } from '../../../support/until.ts'
@@ -12,6 +12,7 @@ import {
   type Connection,
   type Driver,
   HOST,
+  LOCK_MS,
   type Member,
   type Store,
   type Value,
@@ -19,13 +20,16 @@ import {
 } from '../store.ts'
 
 export const PROGRAM_PATH = 'dist/src/program/main.js'
+const LOCK_WAIT_MS = 2_000
 
 export const client: Store = {
+  hasLocks: true,
   start: (scope, cluster) => Promise.all(cluster.members.map((member) => serve(scope, cluster, member))),
   open: openClient,
 }
 
 export const embedded: Store = {
+  hasLocks: true,
   start: (scope, cluster) => Promise.all(cluster.members.slice(1).map((member) => serve(scope, cluster, member))),
   async open(cluster) {
     const [own] = cluster.members
@@ -71,11 +75,16 @@ function libraryUrl({ home }: Cluster, file: string): string {
   return pathToFileURL(join(home, 'dist/src/library', file)).href
 }
 
-function connectionOf(kv: Calls<Value>, close: () => Promise<void>): Connection {
+function connectionOf(kv: Calls<Value> & Elections<Value>, close: () => Promise<void>): Connection {
   return {
     get: (key) => kv.get(key),
     put: (key, value) => kv.put(key, value, { ack: 2 }),
     swap: (key, value, token) => kv.put(key, value, { agree: true, ifVersion: (token as Version | undefined) ?? null }),
+    async lock(name) {
+      // Earlier versions, which `--other` may name, have no try-lock.
+      const lease = await kv.acquire(name, { leaseMs: LOCK_MS, timeout: LOCK_WAIT_MS })
+      return () => lease.release()
+    },
     scan: async (prefix) => (await kv.scan(prefix).toArray()).map(({ value }) => value),
     watch(key, onValue) {
       const follow = async (onReady: () => void): Promise<void> => {
