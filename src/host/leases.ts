@@ -136,7 +136,8 @@ export class Leases {
     for (const [op, { listener, client, attempt }] of this.#calls.list('lease')) {
       this.#calls.remove('lease', op)
       if (client === undefined) listener(error)
-      else if (attempt !== undefined) listener(leavingError())
+      // The grant may still be on its way to the listener. Without it, the client would wait for its own votes to expire.
+      else if (attempt !== undefined) this.#timers.afterTurn(() => listener(leavingError()))
       this.#step({ kind: attempt === undefined ? 'resign' : 'abandonLease', op })
     }
   }
