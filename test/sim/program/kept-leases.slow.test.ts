@@ -128,6 +128,28 @@ it.each([1, 2, 3])('a lease of 30 s outlasts a node that hangs: seed %i', (seed)
   }),
 )
 
+it.each([1, 2])('a resumed lease wins back the vote of a voter that many waiters ask for: seed %i', (seed) =>
+  run(seed, async (program) => {
+    const client = program.connect('n1', { discover: false })
+    await client.admin.setVoters(NODES)
+    const lease = await client.acquire('job')
+    for (let waiter = 0; waiter < 12; waiter++) {
+      const rival = program.connect(waiter % 2 === 0 ? 'n3' : 'n1', { discover: false })
+      rival.acquire('job').catch(() => {})
+      await program.sleep(LEASE_MS / 36)
+    }
+    program.breakLink(client)
+    await program.sleep(2_000)
+    program.partition(['n1', 'n2'], ['n3'])
+    await program.sleep(1.5 * LEASE_MS)
+    await program.heal()
+    await program.sleep(LEASE_MS)
+    await program.crash('n2')
+    await program.sleep(1.5 * LEASE_MS)
+    expect(lease.isHeld).toBe(true)
+  }),
+)
+
 it('a save fails at the deadline if no node returns, and may have been applied', () =>
   run(1, async (program) => {
     const lease = await program.connect('n1', { discover: false }).acquire('job')

@@ -11,7 +11,7 @@ import type { ElectionPorts } from '../base/election-ports.ts'
 import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
 import { Refusals, type Waiting } from './refusals.ts'
-import { GENERATION_COUNTS, RESUMING_NUMBER, Resumption } from './resumption.ts'
+import { GENERATION_COUNTS, RESUMING_NUMBER, RESUMING_TICKET, Resumption } from './resumption.ts'
 
 /**
  * The timeout of the first attempt, as a fraction of the lease time. It doubles after each timeout, up to
@@ -76,7 +76,7 @@ export class Candidate implements VoterCall {
     this.#request = request
     this.#emit = emit
     this.#refusals = new Refusals(ports)
-    this.#ticket = ports.timestamp(now)
+    this.#ticket = request.resumes === undefined ? ports.timestamp(now) : RESUMING_TICKET
     if (request.resumes === undefined) this.#startAttempt(now)
     else this.#resume(request.resumes, now)
   }

@@ -13,6 +13,11 @@ export const GENERATION_COUNTS: number = 2 ** 32
  * missed the grant would raise the number to its floor.
  */
 export const RESUMING_NUMBER = 1
+/**
+ * The holder precedes all waiters. Otherwise a voter that lacks its vote would reserve the lease for one waiter after the
+ * other, and the lease would end with the next voter that stops.
+ */
+export const RESUMING_TICKET = 0
 
 export class Resumption {
   /** The rule `generation`: the states that this candidate writes have greater counts. */
