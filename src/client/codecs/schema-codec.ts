@@ -10,6 +10,7 @@ import { differenceOf, withDatesAsText, withFieldsOf } from './value-shapes.ts'
 /** The part of [Standard Schema](https://standardschema.dev) that `withSchema` needs. `V` is the type of its output. */
 export interface StandardSchema<V = unknown> {
   readonly '~standard': {
+    /** Returns the output for a valid value, and otherwise its issues. */
     readonly validate: (value: unknown) => SchemaResult<V> | Promise<SchemaResult<V>>
     readonly types?: { readonly output: V } | undefined
   }

@@ -89,7 +89,7 @@ async function wokenBy(outage: 'crash' | 'pause'): Promise<{ during: string[]; a
       await cluster.sleep(2_000)
     },
   })
-  expect(warnings.join()).not.toContain('has continued')
+  expect(warnings?.join()).not.toContain('has continued')
   return { during, after: woken.toSorted() }
 }
 
