@@ -51,6 +51,7 @@ describe('a scenario that is generated from the seed', () => {
     'mirrored-batches',
     'mirrored-transactions',
     'wiped-leases',
+    'lease-races',
   ]
 
   it.each(DRAWN_BY_PROGRAM)('differs between seeds in what its program does: %s', async (name) => {
