@@ -104,7 +104,15 @@ export class CallTap {
   }
 
   #tap(owner: object, name: string, describe: (args: unknown[]) => CallWords): void {
-    if (!name.endsWith('Sync')) replace(owner, name, (args, invoke) => this.#call(name, describe(args), args, invoke))
+    const wordsOf = (args: unknown[]): CallWords => {
+      try {
+        return describe(args)
+      } catch {
+        // The client refuses arguments that cannot be read, with its own error.
+        return wordsOfCall(name, [], [])
+      }
+    }
+    if (!name.endsWith('Sync')) replace(owner, name, (args, invoke) => this.#call(name, wordsOf(args), args, invoke))
   }
 
   #call(name: string, words: CallWords, args: unknown[], invoke: Invoke): unknown {

@@ -69,7 +69,12 @@ export function errorForm(error: unknown): string {
 }
 
 export function shortForm(value: unknown): string {
-  return shortened(formOf(value, 0))
+  try {
+    return shortened(formOf(value, 0))
+  } catch {
+    // Such as a revoked proxy. Recording a value must not change what the program does.
+    return 'unreadable'
+  }
 }
 
 function formOf(value: unknown, depth: number): string {

@@ -17,6 +17,22 @@ function recordingOf(result: SimulateResult): Recording {
 const run = (workload: (cluster: SimulatedCluster) => Promise<void>, more = {}) =>
   simulateQuietly({ likeLocal: true, seconds: 10, workload, ...more })
 
+it('records values that cannot be read, and leaves it to the client to refuse them', async () => {
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  revoke()
+  const result = await run(async (cluster) => {
+    const kv = cluster.connect('n1')
+    await expect(kv.put('a', proxy)).rejects.toHaveProperty('code', 'ERR_INVALID_VALUE')
+    await expect(kv.put('b', { proxy })).rejects.toHaveProperty('code', 'ERR_INVALID_VALUE')
+    const batch = kv.batch([{ type: Object.create(null), key: 'a', value: 1 }])
+    await expect(batch).rejects.toHaveProperty('code', 'ERR_INVALID_ARGUMENT')
+    await runProcess(cluster, 'worker', async () => ({ proxy }))
+  })
+  expect(result.error).toBeUndefined()
+  expect(result.trace()).toMatch(/put b: .*ERR_INVALID_VALUE/)
+  expect(result.trace()).toMatch(/batch: .*ERR_INVALID_ARGUMENT/)
+})
+
 describe('the calls of a program', () => {
   let result: SimulateResult
   beforeAll(async () => {
