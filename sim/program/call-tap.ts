@@ -270,7 +270,8 @@ function wordsOfStoreCall(name: string, prefix: string, args: readonly unknown[]
 
 function resultForm(name: string, result: unknown): string | undefined {
   const isVersion = typeof Object(result).origin === 'string' && typeof Object(result).acks === 'number'
-  if (isVersion) return undefined
+  // A token is a credential, and reports are passed around.
+  if (isVersion || name === 'token') return undefined
   const isRead = name.startsWith('get') || name === 'score' || name === 'update'
   return result === undefined && !isRead ? undefined : shortForm(result)
 }

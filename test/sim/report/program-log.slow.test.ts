@@ -8,6 +8,7 @@ import { simulateQuietly } from '../../../sim/program/simulate.ts'
 import { answersOf } from '../../../sim/report/page/board/answers.ts'
 import { Board } from '../../../sim/report/page/board/board.ts'
 import { shortcutsFor } from '../../../src/adapters/store-settings.ts'
+import { partsOf } from '../../../src/client/client-parts.ts'
 
 function recordingOf(result: SimulateResult): Recording {
   const [, packed = ''] = /id="recording">([^<]*)/.exec(result.report()) ?? []
@@ -31,6 +32,17 @@ it('records values that cannot be read, and leaves it to the client to refuse th
   expect(result.error).toBeUndefined()
   expect(result.trace()).toMatch(/put b: .*ERR_INVALID_VALUE/)
   expect(result.trace()).toMatch(/batch: .*ERR_INVALID_ARGUMENT/)
+})
+
+it('keeps an issued token out of the trace and the report', async () => {
+  const result = await run(async (cluster) => {
+    const kv = cluster.connect('n1')
+    // The cluster of a program has no secret to sign with.
+    partsOf(kv).bytes.token = async () => 'a credential'
+    expect(await kv.token({ name: 'reader', read: ['shop/'] })).toBe('a credential')
+  })
+  expect(result.trace()).toContain('token: ok')
+  expect(result.trace() + JSON.stringify(recordingOf(result))).not.toContain('a credential')
 })
 
 describe('the calls of a program', () => {
