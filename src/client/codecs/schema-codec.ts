@@ -5,7 +5,7 @@
 
 import { invalidArgument } from '../../core/errors.ts'
 import { type Codec, json, kindOf, strictCodec } from './codec.ts'
-import { differenceOf, withDatesAsText, withFieldsOf } from './value-shapes.ts'
+import { differenceOf, lostPromiseIn, withDatesAsText, withFieldsOf } from './value-shapes.ts'
 
 /** The part of [Standard Schema](https://standardschema.dev) that `withSchema` needs. `V` is the type of its output. */
 export interface StandardSchema<V = unknown> {
@@ -36,6 +36,7 @@ type RoundTrip<V> = { readonly stored: Uint8Array; readonly read: V }
 
 /** Zod also returns a promise when a function in the schema throws. */
 const NOT_SYNCHRONOUS = 'the schema is asynchronous or has thrown an error, and withSchema needs a synchronous result'
+const NOT_AWAITED = 'it is a promise; await it first'
 const NOT_READ_BACK =
   'it would be read back as another value, because the codec cannot hold it or the schema converts its own output again'
 
@@ -67,10 +68,12 @@ class SchemaCodec<V> implements Codec<V> {
   }
 
   encode(value: V): Uint8Array {
-    // A schema without required fields may take a promise for an empty object.
-    if (kindOf(value) === 'Promise') throw errorOf([{ message: 'it is a promise; await it first' }])
+    if (kindOf(value) === 'Promise') throw errorOf([{ message: NOT_AWAITED }])
     const reversed = this.#reverse(value)
     const { input, output } = this.#parse(reversed?.success ? reversed.data : value)
+    // A schema without required fields may take a promise for an empty object.
+    const promise = lostPromiseIn(value, output)
+    if (promise !== undefined) throw errorOf([{ path: promise, message: NOT_AWAITED }])
     const reversedOutput = this.#reverse(output)
     const form = reversedOutput?.success ? reversedOutput.data : output
     // An invalid output must not pass for an input of the same type, as 500 euros would for 500 cents.

@@ -49,6 +49,17 @@ export function withFieldsOf(output: unknown, input: unknown): unknown {
   return Object.fromEntries(Object.entries(output).map(([name, field]) => [name, withFieldsOf(field, input[name])]))
 }
 
+/** Returns the path of the first promise in `input` for which `output` has another object. */
+export function lostPromiseIn(input: unknown, output: unknown): string[] | undefined {
+  if (input === output || !isObject(input) || !isObject(output) || isBytes(output)) return undefined
+  if (kindOf(input) === 'Promise') return []
+  for (const name of Object.keys(output)) {
+    const path = lostPromiseIn(input[name], output[name])
+    if (path !== undefined) return [name, ...path]
+  }
+  return undefined
+}
+
 type Fields = { readonly [name: string]: unknown; readonly toJSON?: unknown }
 
 function isObject(value: unknown): value is Fields {

@@ -143,6 +143,13 @@ describe('withSchema', () => {
     expect(() => codec.encode(Promise.resolve({ theme: 'dark' }))).toThrow(invalid(/await it first/))
   })
 
+  it('refuses such a promise in a field too, unless the schema strips that field', () => {
+    const codec = codecOf(z.object({ users: z.array(z.object({ theme: z.string().default('light') })) }))
+    const pending = Promise.resolve({ theme: 'dark' })
+    expect(() => codec.encode({ users: [{}, pending] })).toThrow(invalid(/users\.1: it is a promise/))
+    expect(codec.decode(codec.encode({ users: [], lazy: pending }))).toEqual({ users: [] })
+  })
+
   it('works over the codec string', () => {
     expect(string.decode(withSchema(z.string().trim(), string).encode(' on '))).toBe('on')
   })
