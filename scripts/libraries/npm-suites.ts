@@ -14,7 +14,7 @@ const PEERS: Versions = JSON.parse(
   readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
 ).peerDependencies
 
-/** The libraries that adapters work with, beyond the peer dependencies. `docs/libraries.md` promises these versions. */
+/** The libraries that adapters work with, beyond the peer dependencies. `docs/compatibility.md` promises these versions. */
 const OLDEST: Versions = {
   '@fastify/cookie': '10.0.0',
   '@fastify/session': '11.0.0',

@@ -1,6 +1,6 @@
 /**
  * Some or all nodes imitate an earlier release, and most seeds upgrade them one after another. Clients use only what
- * that release has, as `docs/upgrading.md` lists it.
+ * that release has, as `docs/compatibility.md` lists it.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'

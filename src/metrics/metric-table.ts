@@ -1,6 +1,6 @@
 /**
  * All metrics of a node: name, type, meaning and values. Names and units follow the conventions of Prometheus.
- * docs/monitoring.md repeats the table, and a test compares the two. A metric has no samples while its value is unknown.
+ * docs/metrics.md repeats the table, and a test compares the two. A metric has no samples while its value is unknown.
  */
 
 import type { ConnectionsReport } from '../budget/connection-budget.ts'

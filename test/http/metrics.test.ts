@@ -122,10 +122,10 @@ describe('GET /metrics', () => {
     expect(await statusOf(monitor)).toBe(200)
   })
 
-  it('serves the metrics of docs/monitoring.md', async () => {
+  it('serves the metrics of docs/metrics.md', async () => {
     const text = await (await scrape(await startNode())).text()
     const served = [...text.matchAll(/^# HELP (\S+) (.*)\n# TYPE \S+ (.*)$/gm)]
-    const rows = new DocPage('docs/monitoring.md').table('| metric |')
+    const rows = new DocPage('docs/metrics.md').table('| metric |')
     expect(rows.map(([name, type, , meaning]) => [name, type, meaning])).toEqual(
       served.map(([, name, help, type]) => [`\`${name}\``, type, help]),
     )
@@ -150,7 +150,8 @@ describe('the example monitoring files', () => {
 
   it('have the alerts that the page explains', () => {
     const alerts = [...read('alerts.yml').matchAll(/- alert: (\w+)/g)].map(([, name]) => `\`${name}\``)
-    expect(new DocPage('docs/monitoring.md').table('| alert |').map(([name]) => name)).toEqual(alerts)
+    const rows = new DocPage('docs/monitoring.md').table('| alert |')
+    expect(rows.map(([link = '']) => /`\w+`/.exec(link)?.[0])).toEqual(alerts)
   })
 })
 

@@ -1,5 +1,5 @@
 /**
- * A node, a client and the command work under Bun and Deno, with the permissions that docs/platforms.md lists.
+ * A node, a client and the command work under Bun and Deno, with the permissions that docs/compatibility.md lists.
  * `.ci/with` installs each runtime, and the tests fail if it cannot.
  */
 

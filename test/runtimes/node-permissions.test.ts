@@ -1,4 +1,4 @@
-/** A node under the permission model of Node.js, with the flags that docs/platforms.md lists. */
+/** A node under the permission model of Node.js, with the flags that docs/compatibility.md lists. */
 
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'

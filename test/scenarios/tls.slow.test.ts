@@ -59,7 +59,7 @@ it('links nodes by a certificate and the secret, and no output shows the secret'
 
 /** Each pair of ports is a server block that passes connections from the first port to the second, with further directives. */
 async function startNginx(ways: readonly (readonly [port: number, to: number, more?: string])[]): Promise<void> {
-  const [location = ''] = new DocPage('docs/security.md').blocks('nginx')
+  const [location = ''] = new DocPage('docs/deploy.md').blocks('nginx')
   const servers = ways.map(
     ([port, to, more = '']) =>
       `server { listen 127.0.0.1:${port} ssl; ${more} ${location.replace(':7070', `:${to}`)} }`,
@@ -76,7 +76,7 @@ async function startNginx(ways: readonly (readonly [port: number, to: number, mo
   await nginx.until(/start worker process/, nginx.stderr)
 }
 
-it.runIf(hasNginx)('connects nodes and clients through nginx as docs/security.md shows, with a password', async () => {
+it.runIf(hasNginx)('connects nodes and clients through nginx as docs/deploy.md shows, with a password', async () => {
   const [aPort = 0, bPort = 0, aProxy = 0, bProxy = 0, guarded = 0] = await freePorts(5)
   await startNginx([
     [aProxy, aPort],

@@ -55,10 +55,11 @@ export class DocPage {
     const prose = this.text.replace(/^```[\s\S]*?^```/gm, '')
     return [...prose.matchAll(/\]\(([^)\s]+)\)/g)]
       .map(([, target = '']) => target)
-      .filter((target) => !/^[a-z]+:/.test(target) && !this.#leadsSomewhere(target))
+      .filter((target) => !/^[a-z]+:/.test(target) && !this.leadsSomewhere(target))
   }
 
-  #leadsSomewhere(target: string): boolean {
+  /** Whether a link on this page would find its file and heading. */
+  leadsSomewhere(target: string): boolean {
     const [file = '', heading] = target.split('#')
     const path = join(this.#root, file === '' ? this.path : join(dirname(this.path), file))
     if (!existsSync(path)) return false
