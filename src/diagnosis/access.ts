@@ -16,7 +16,14 @@ export function checkSecrets(inspections: readonly NodeInspection[]): readonly F
   const kinds = new Set(nodes.map(({ words }) => words))
   if (kinds.size > 1) {
     const what = `the nodes have different secrets: ${nodes.map(({ name, words }) => `${name} has ${words}`).join('; ')}`
-    return [found('warn', what, 'give all nodes the same secrets; these are their public ids')]
+    return [
+      found(
+        'warn',
+        what,
+        'give all nodes the same secrets; these are their public ids',
+        'the-nodes-have-different-secrets',
+      ),
+    ]
   }
   const [words = 'none'] = kinds
   if (words === 'none') return []
@@ -35,7 +42,12 @@ export function checkRejectedFiles(inspections: readonly NodeInspection[]): read
           ? 'install the certificate with its key'
           : 'make sure that the file exists, and contains only secrets'
       const advice = `do not restart ${name}, because it would not start; ${correction}, and the node reloads it within seconds`
-      return findingsOf(file === 'certificate' ? 'tls' : 'access')('warn', what, advice)
+      return findingsOf(file === 'certificate' ? 'tls' : 'access')(
+        'warn',
+        what,
+        advice,
+        'a-node-has-rejected-a-changed-secret-file-or-certificate',
+      )
     }),
   )
 }
@@ -51,6 +63,11 @@ export function checkCertificates(inspections: readonly NodeInspection[]): reado
   return late.map(({ name, leftMs }) => {
     const end = leftMs > 0 ? `ends in ${duration(leftMs)}` : 'has ended'
     const advice = 'renew it; the node reloads the files in tlsCert and tlsKey automatically'
-    return found(leftMs > 0 ? 'warn' : 'fail', `the certificate of ${name} ${end}`, advice)
+    return found(
+      leftMs > 0 ? 'warn' : 'fail',
+      `the certificate of ${name} ${end}`,
+      advice,
+      'a-certificate-or-token-expires',
+    )
   })
 }

@@ -25,7 +25,12 @@ export function checkClocks(inspections: readonly NodeInspection[], hereMs: numb
   // Clocks that start at the same wrong time agree, so comparing them would find nothing.
   if (early.length > 0)
     return early.map(([name, ms]) =>
-      found('fail', `the clock of ${name} shows ${moment(hereMs + ms)}, and timestamps begin in 2020`, NTP),
+      found(
+        'fail',
+        `the clock of ${name} shows ${moment(hereMs + ms)}, and timestamps begin in 2020`,
+        NTP,
+        'a-clock-is-ahead-or-behind',
+      ),
     )
   if (clocks.size < 2) return refusals(inspections)
   const sorted = [...clocks.values()].sort((a, b) => a - b)
@@ -84,7 +89,7 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
   const advice = endsLocksEarly
     ? `${NTP}; a clock that is ahead can end Redis locks and other values with a ttl early`
     : NTP
-  return found(verdict, `the clock of ${name} is ${words} ${others}`, advice)
+  return found(verdict, `the clock of ${name} is ${words} ${others}`, advice, 'a-clock-is-ahead-or-behind')
 }
 
 /**
@@ -94,9 +99,17 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
 function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
   return inspections.flatMap(({ url, status }) => {
     const trouble = clockTrouble(status, `hearsay clock reset ${urlFlag(url)}`)
-    if (trouble !== undefined) return found('fail', `${status.name} ${trouble.what}`, trouble.advice)
+    if (trouble !== undefined)
+      return found(
+        'fail',
+        `${status.name} ${trouble.what}`,
+        trouble.advice,
+        'a-node-refuses-writes-because-of-its-clock',
+      )
     const ignored = ignoredClock(status)
-    return ignored === undefined ? [] : found('warn', `${status.name} ${ignored.what}`, ignored.advice)
+    return ignored === undefined
+      ? []
+      : found('warn', `${status.name} ${ignored.what}`, ignored.advice, 'a-clock-is-ahead-or-behind')
   })
 }
 

@@ -3,6 +3,8 @@
  * also returns a finding, so that the user knows that it ran.
  */
 
+import { linkTo, type Symptom } from './symptoms.ts'
+
 export type Verdict = 'ok' | 'warn' | 'fail'
 
 export interface Finding {
@@ -26,13 +28,22 @@ export interface Finding {
   readonly what: string
   /** Missing if there is nothing to do. */
   readonly advice?: string | undefined
+  /** The link to the problem's entry in the manual. Missing if the verdict is `ok`. */
+  readonly help?: string
 }
 
-type Find = (verdict: Verdict, what: string, advice?: string) => Finding
+/** A problem cannot be reported without its entry in the manual. */
+interface Find {
+  (verdict: 'ok', what: string, advice?: string): Finding
+  (verdict: 'warn' | 'fail', what: string, advice: string | undefined, symptom: Symptom): Finding
+}
 
 /** Returns a function that makes the findings of one check. */
 export function findingsOf(check: Finding['check']): Find {
-  return (verdict, what, advice) => ({ check, verdict, what, advice })
+  return (verdict: Verdict, what: string, advice?: string, symptom?: Symptom) => {
+    const finding = { check, verdict, what, advice }
+    return symptom === undefined ? finding : { ...finding, help: linkTo(symptom) }
+  }
 }
 
 /** Returns the worst verdict. */

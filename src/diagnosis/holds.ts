@@ -12,5 +12,5 @@ export function checkHolds(statuses: readonly StatusReport[]): readonly Finding[
   if (awaited.length === 0) return []
   const what = `counters grow with every start of a node, because ${namesOrCount(awaited)} ${byNumber(awaited, 'was', 'were')} forgotten automatically and may return with a data folder`
   const advice = `if ${byNumber(awaited, 'it is', 'they are')} permanently gone, run: hearsay forget ${awaited.join(' ')}`
-  return [findingsOf('members')('warn', what, advice)]
+  return [findingsOf('members')('warn', what, advice, 'counters-grow-with-every-start-of-a-node')]
 }

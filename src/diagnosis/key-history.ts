@@ -28,6 +28,7 @@ function settingFindings(statuses: readonly StatusReport[], prefixes: readonly s
         'warn',
         what,
         `${advice}; if no node should keep a history, erase that of the whole cluster with: hearsay history --erase`,
+        'the-history-has-gaps-or-is-not-recorded',
       ),
     ]
   }
@@ -35,7 +36,7 @@ function settingFindings(statuses: readonly StatusReport[], prefixes: readonly s
     const lacking = statuses.filter(({ keyHistory }) => !keyHistory?.prefixes.some((one) => prefix.startsWith(one)))
     const names = lacking.map(({ name }) => name)
     const what = `${namesOrCount(names)} ${byNumber(names, 'does', 'do')} not record changes under ${prefixWords([prefix])}`
-    return names.length === 0 ? [] : [found('warn', what, advice)]
+    return names.length === 0 ? [] : [found('warn', what, advice, 'the-history-has-gaps-or-is-not-recorded')]
   })
 }
 
@@ -43,12 +44,19 @@ function gapFindings({ name, keyHistory, counters }: StatusReport): readonly Fin
   if (keyHistory?.outdatedMember !== undefined) {
     const { outdatedMember } = keyHistory
     const what = `${name} records no history, because ${outdatedMember} has an older version`
-    return [found('warn', what, `upgrade ${outdatedMember}`)]
+    return [found('warn', what, `upgrade ${outdatedMember}`, 'the-history-has-gaps-or-is-not-recorded')]
   }
   const losses = lossWords(counters)
   if (losses.length === 0) return []
   const advice = '`hearsay history` shows the periods and causes; if memory is short, choose narrower historyPrefixes'
-  return [found('warn', `the history has gaps since ${name} started: ${losses.join(', ')}`, advice)]
+  return [
+    found(
+      'warn',
+      `the history has gaps since ${name} started: ${losses.join(', ')}`,
+      advice,
+      'the-history-has-gaps-or-is-not-recorded',
+    ),
+  ]
 }
 
 /** `"shop/" for 7 days; 120 revisions, 48 KiB of 64 MiB` */

@@ -40,13 +40,14 @@ export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' |
   const found = findingsOf('seeds')
   return inspections.flatMap(({ status, members }) => {
     const { name, refusal, unmetSeeds } = status
-    if (refusal !== undefined) return found('fail', `a seed refuses ${name}: ${refusal}`, adviceOnRefusal(refusal))
+    if (refusal !== undefined)
+      return found('fail', `a seed refuses ${name}: ${refusal}`, adviceOnRefusal(refusal), 'a-seed-refuses-a-node')
     // An outdated seed does no harm while the node reaches its cluster.
     const mayBeCutOff = status.links === 0 || members.some(isMissing)
     if (unmetSeeds === undefined) return mayBeCutOff ? checkDials(status) : []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
     const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
-    return found('fail', what, advice)
+    return found('fail', what, advice, 'a-node-cannot-reach-its-seeds')
   })
 }
 
@@ -58,7 +59,12 @@ function checkDials({ name, seedFailures = [] }: StatusReport): readonly Finding
     const advice = adviceOnDial(reason) ?? (reason.includes('ETIMEDOUT') ? ADVICE_ON_SILENCE : undefined)
     return advice === undefined
       ? []
-      : findingsOf('seeds')('warn', `${name} cannot dial its seed ${seed}: ${reason}`, advice)
+      : findingsOf('seeds')(
+          'warn',
+          `${name} cannot dial its seed ${seed}: ${reason}`,
+          advice,
+          'a-node-cannot-reach-its-seeds',
+        )
   })
 }
 
@@ -68,7 +74,7 @@ export function checkReadiness(inspections: readonly NodeInspection[]): readonly
     if (state !== 'running' || awaitedMembers.length === 0) return []
     const what = `${name} is not ready: it is still catching up with ${namesOrCount(awaitedMembers)}`
     const advice = 'stop no other node until it is ready; if this lasts, check its memory, its disk and its network'
-    return findingsOf('members')('warn', what, advice)
+    return findingsOf('members')('warn', what, advice, 'a-node-is-not-ready')
   })
 }
 
@@ -101,7 +107,12 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   const lost = [...missing.values()].map(({ name, status, forMs, by }) => {
     const repair = `it is running: repair the network between it and ${listWords(by)}`
     const what = `${name} has been ${statusWord(status)} for ${duration(forMs)}, according to ${listWords(by)}`
-    return found(status === 'dead' ? 'fail' : 'warn', what, answering.has(name) ? repair : ADVICE[status](name))
+    return found(
+      status === 'dead' ? 'fail' : 'warn',
+      what,
+      answering.has(name) ? repair : ADVICE[status](name),
+      'a-member-is-dead-or-has-stopped',
+    )
   })
   if (apart.length === 0) return lost
   const cutMs = Math.max(...apart.map(({ statusForMs }) => statusForMs))
@@ -109,6 +120,7 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
     apart.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
     `the network is partitioned: these nodes have not reached each other for ${duration(cutMs)}: ${sides.map(namesOrCount).join(' | ')}`,
     'repair the network between them; until then each side lacks the writes made elsewhere',
+    'the-network-is-partitioned',
   )
   return [cut, ...lost]
 }
@@ -118,7 +130,14 @@ export function checkPastRuns(inspections: readonly NodeInspection[]): readonly 
   const runs = Math.max(0, ...inspections.map(({ status }) => status.pastRuns ?? 0))
   if (runs < RUNS_MAX * PAST_RUNS_WARNING_SHARE) return []
   const what = `the cluster remembers ${count(runs, 'start')} of nodes, and can remember ${count(RUNS_MAX, 'start')}`
-  return [findingsOf('members')(runs < RUNS_MAX ? 'warn' : 'fail', what, NEW_CLUSTER)]
+  return [
+    findingsOf('members')(
+      runs < RUNS_MAX ? 'warn' : 'fail',
+      what,
+      NEW_CLUSTER,
+      'the-cluster-remembers-too-many-starts',
+    ),
+  ]
 }
 
 /** One finding for all nodes whose memory is small for the past runs. */
@@ -136,6 +155,7 @@ export function checkMemoryOfPastRuns(statuses: readonly StatusReport[]): readon
       'warn',
       what,
       `provide the memory for a limit of ${limit}, and raise memoryBytesMax if it is set; or ${NEW_CLUSTER}`,
+      'the-cluster-remembers-too-many-starts',
     ),
   ]
 }
@@ -147,7 +167,9 @@ export function checkDisks(inspections: readonly NodeInspection[]): readonly Fin
   for (const name of unexaminedIn(inspections)) {
     if (!inspections.some(({ status }) => status.failedDisks?.includes(name))) continue
     const what = `${name} refuses writes because its disk has failed or is full`
-    findings.push(findingsOf('disk')('fail', what, `to find out which, ${EXAMINE}`))
+    findings.push(
+      findingsOf('disk')('fail', what, `to find out which, ${EXAMINE}`, 'a-disk-is-slow-full-or-has-failed'),
+    )
   }
   if (findings.length > 0 || inspections.length === 0) return findings
   return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`)]
@@ -172,9 +194,10 @@ function lostFileFinding({ name, lostFile }: StatusReport): Finding | undefined 
   if (lostFile === undefined || (lostFile.isRewritten && lostFile.agoMs > LOST_FILE_WARNING_MS)) return undefined
   const what = `the data file ${lostFile.name} of ${name} ${lostFile.reason} ${duration(lostFile.agoMs)} ago`
   const exclude = 'exclude its data folder from log rotation and clean-up jobs'
-  if (lostFile.isRewritten) return findingsOf('disk')('warn', `${what}; the node has written its data again`, exclude)
+  if (lostFile.isRewritten)
+    return findingsOf('disk')('warn', `${what}; the node has written its data again`, exclude, 'a-data-file-is-lost')
   const advice = `do not stop ${name} until it has rewritten its log, or until \`hearsay backup\` has saved its data; ${exclude}`
-  return findingsOf('disk')('fail', `${what}, so some of its data is only in memory`, advice)
+  return findingsOf('disk')('fail', `${what}, so some of its data is only in memory`, advice, 'a-data-file-is-lost')
 }
 
 function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Finding | undefined {
@@ -182,23 +205,23 @@ function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Fin
   if (refusal !== undefined) return undefined
   if (state === 'read-only' || disk === 'failed') {
     const advice = 'its log shows the reason; start it with a working disk'
-    return found('fail', `${name} is read-only because its disk has failed`, advice)
+    return found('fail', `${name} is read-only because its disk has failed`, advice, 'a-disk-has-failed')
   }
   if (disk === 'full') {
     const advice = 'free some space; the node then continues by itself'
-    return found('fail', `${name} refuses writes because its disk is full`, advice)
+    return found('fail', `${name} refuses writes because its disk is full`, advice, 'the-disk-is-full')
   }
   if (state === 'recovering' || state === 'joining') {
     const what = state === 'recovering' ? 'reading its log' : 'copying entries from other members'
-    return found('warn', `${name} is still ${what}`, '`hearsay status` shows its progress')
+    return found('warn', `${name} is still ${what}`, '`hearsay status` shows its progress', 'a-node-is-not-ready')
   }
   if (disk === 'slow') {
     const advice = 'its log shows the reason: a slow disk, or too many open files'
-    return found('warn', `${name} waits more than a second for its disk`, advice)
+    return found('warn', `${name} waits more than a second for its disk`, advice, 'writes-are-slow')
   }
   if (salvage === undefined) return undefined
   const what = `${name} holds back ${count(salvage.entries, 'entry', 'entries')} salvaged from its damaged log`
   const start = byNumber(salvage.awaits, 'start this member', 'start these members')
   const advice = `${start}; forget a member only if it is permanently gone, because it may have the only copy of a damaged write`
-  return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, advice)
+  return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, advice, 'the-log-is-damaged')
 }

@@ -74,15 +74,21 @@ function checkLimits(all: readonly Reporting[], down: readonly string[]): readon
         'fail',
         `memory is exhausted at ${names}, so values from other nodes are dropped: ${limitWords(memory)}`,
         'give the container or machine more memory, or delete keys; replication then resumes by itself',
+        'memory-is-exhausted',
       ),
     ),
     ...aboutFullest(inState('full'), (names, memory) => {
       const refused = count(sumOf(all, 'writesRefusedForMemory'), 'write')
       const what = `writes that add data are refused at ${names}: ${limitWords(memory)}; ${refused} refused so far`
-      return found('fail', what, limitAdvice(memory, down))
+      return found('fail', what, limitAdvice(memory, down), 'memory-is-nearly-full-or-writes-are-refused')
     }),
     ...aboutFullest(nearlyFull, (names, memory) =>
-      found('warn', `memory is nearly full at ${names}: ${limitWords(memory)}`, limitAdvice(memory, down)),
+      found(
+        'warn',
+        `memory is nearly full at ${names}: ${limitWords(memory)}`,
+        limitAdvice(memory, down),
+        'memory-is-nearly-full-or-writes-are-refused',
+      ),
     ),
   ]
   if (problems.length > 0) return problems
@@ -113,7 +119,9 @@ function checkOwnLimit({ name, memory }: Reporting): readonly Finding[] {
   const { ownLimitBytes, usedBytes, limitBytes = Number.POSITIVE_INFINITY } = memory
   if (ownLimitBytes === undefined || ownLimitBytes >= Math.min(usedBytes, limitBytes)) return []
   const what = `the limit of ${name} (${size(ownLimitBytes)}) does not apply, because entries take ${size(usedBytes)}`
-  return [found('warn', what, `restart ${name} with more memory, or a higher memoryBytesMax`)]
+  return [
+    found('warn', what, `restart ${name} with more memory, or a higher memoryBytesMax`, 'a-limit-is-below-the-data'),
+  ]
 }
 
 /** `down`: the members that are not running. */
@@ -143,6 +151,7 @@ function checkBacklogs(all: readonly Reporting[]): readonly Finding[] {
       'warn',
       `the backlog of deleted and expired entries at ${names} waits for ${awaited}, and takes ${backlogWords(memory)}`,
       `bring ${awaited} back soon, or raise backlogBytesMax: above this budget, nodes collect the backlog without waiting`,
+      'the-backlog-waits-for-a-member',
     ),
   )
 }
@@ -154,7 +163,7 @@ function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
   const what = `${namesOrCount(members)} ${byNumber(members, 'is', 'are')} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
   const name = members.length === 1 ? members[0] : 'NAME'
   const advice = `a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is permanently gone, run: hearsay forget ${name}`
-  return [found('warn', what, advice)]
+  return [found('warn', what, advice, 'a-member-is-out-of-sync')]
 }
 
 function checkEvictPrefixes(all: readonly Reporting[]): readonly Finding[] {
@@ -166,13 +175,20 @@ function checkEvictPrefixes(all: readonly Reporting[]): readonly Finding[] {
     return `${setting} at ${namesOrCount(names)}`
   })
   const advice = 'give all nodes the same evictPrefixes: a key that one node evicts is deleted on all'
-  return [found('warn', `the nodes evict different prefixes: ${groups.join('; ')}`, advice)]
+  return [
+    found(
+      'warn',
+      `the nodes evict different prefixes: ${groups.join('; ')}`,
+      advice,
+      'the-nodes-evict-different-prefixes',
+    ),
+  ]
 }
 
 function checkHeap({ name, heapShare = 0 }: StatusReport): readonly Finding[] {
   if (heapShare <= HEAP_SHARE_HIGH) return []
   const what = `${name} uses ${Math.round(heapShare * 100)} % of its heap limit, and will crash if it reaches the limit`
-  return [found('warn', what, 'start it with NODE_OPTIONS=--max-old-space-size=MIB')]
+  return [found('warn', what, 'start it with NODE_OPTIONS=--max-old-space-size=MIB', 'the-heap-is-nearly-full')]
 }
 
 function sumOf(nodes: readonly StatusReport[], counter: string): number {

@@ -9,7 +9,9 @@ export function checkPatterns(
   prefixes: readonly string[],
 ): readonly Finding[] {
   const patterns = [...new Set(prefixes)].filter(isPattern)
-  return patterns.map((pattern) => findingsOf(check)('warn', problemWith(setting, pattern), adviceFor(pattern)))
+  return patterns.map((pattern) =>
+    findingsOf(check)('warn', problemWith(setting, pattern), adviceFor(pattern), 'a-prefix-is-not-a-pattern'),
+  )
 }
 
 /** `label` names the setting, flag or argument. Returns `undefined` for an ordinary prefix. */

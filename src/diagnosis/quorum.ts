@@ -28,7 +28,14 @@ export function checkQuorum(statuses: readonly StatusReport[]): readonly Finding
   const without = reports.filter(({ quorum }) => !quorum.exists).map(({ name }) => name)
   if (without.length > 0) {
     const advice = `check the network between ${byNumber(without, 'this node', 'these nodes')} and the voters, and the disks of the voters`
-    return [found('fail', `no quorum at ${namesOrCount(without)}, so leases and agreed calls fail there`, advice)]
+    return [
+      found(
+        'fail',
+        `no quorum at ${namesOrCount(without)}, so leases and agreed calls fail there`,
+        advice,
+        'there-is-no-quorum',
+      ),
+    ]
   }
   const [weakest] = reports.toSorted((one, other) => one.quorum.failuresTolerated - other.quorum.failuresTolerated)
   if (weakest === undefined) return []

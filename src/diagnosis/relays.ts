@@ -24,7 +24,7 @@ function unreachableFindings({ name, unreachableMembers = [] }: StatusReport): r
   const what = `${name} reaches ${namesOrCount(unreachableMembers)} neither directly nor through a relay, although ${byNumber(unreachableMembers, 'it is', 'they are')} alive`
   const advice =
     'writes still replicate, but votes and acknowledgements between these nodes fail; let them reach a common node, and upgrade that node first'
-  return [found('warn', what, advice)]
+  return [found('warn', what, advice, 'a-member-is-reached-neither-directly-nor-through-a-relay')]
 }
 
 function dialOnlyAdvice(views: readonly NodeView[]): readonly Finding[] {

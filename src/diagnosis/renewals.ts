@@ -39,7 +39,7 @@ function checkRoom(views: readonly NodeView[]): readonly Finding[] {
   const usage = `the data takes ${size(dataBytes)} of ${size(limitBytes)}, and ${size(expiringBytes)} of it expires`
   const what = `values are renewed with touch, but ${names} would lack the memory to keep them through a partition: ${usage}`
   const advice = `a limit of ${advisedMiB} MiB is enough: raise memoryBytesMax or the container of every node below it, or renew with put; otherwise a node that is cut off can end these values on all nodes when it returns`
-  return [found('warn', what, advice)]
+  return [found('warn', what, advice, 'renewed-values-lack-the-memory-for-a-partition')]
 }
 
 /** Older nodes do not report these figures. */
@@ -63,5 +63,5 @@ function checkLosses(views: readonly NodeView[]): readonly Finding[] {
   const what = `${values} ended at ${names} since the start, after expiring or being deleted on a peer that had not seen the renewal`
   const advice =
     'the log names the peer and some keys; leave room for expired values in the memory limit, and keep forgetAfterMs longer than any partition'
-  return [found('warn', what, advice)]
+  return [found('warn', what, advice, 'values-that-were-renewed-with-touch-have-ended')]
 }

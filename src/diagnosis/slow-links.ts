@@ -12,7 +12,12 @@ export function checkSlowLinks(views: readonly NodeView[]): readonly Finding[] {
   const reports = views.flatMap(({ status }) => status.slowLinks ?? [])
   const byMember = new Map(reports.map((link) => [link.to, link]))
   return Array.from(byMember.values(), (link) =>
-    found('fail', slowLinkWords(link), `write less, or give ${link.to} a faster link or machine`),
+    found(
+      'fail',
+      slowLinkWords(link),
+      `write less, or give ${link.to} a faster link or machine`,
+      'a-member-cannot-catch-up',
+    ),
   )
 }
 

@@ -50,9 +50,15 @@ function minorityFindings(inspections: readonly NodeInspection[]): readonly Find
         'warn',
         `${namesOrCount(nodes)} ${byNumber(nodes, 'is', 'are')} current, but ${forgotten}`,
         `this ends when ${byNumber(names, 'it returns', 'they return')}; ${remedy}`,
+        'a-node-may-be-cut-off-from-the-cluster',
       )
     const what = `${namesOrCount(nodes)} may be cut off from the cluster: ${forgotten}`
-    return found('fail', what, `repair the network, and check that a seed leads to the other side; ${remedy}`)
+    return found(
+      'fail',
+      what,
+      `repair the network, and check that a seed leads to the other side; ${remedy}`,
+      'a-node-may-be-cut-off-from-the-cluster',
+    )
   })
 }
 
@@ -64,7 +70,7 @@ function staleFindings({ members, status }: NodeInspection): readonly Finding[] 
   const strangers = (stalenessFrom ?? []).filter((one) => !members.some((member) => member.name === one))
   if (strangers.length > 0) {
     const what = `${name} does not know how stale it is: its stalenessFrom names ${listWords(strangers)}, ${byNumber(strangers, 'which is not a member', 'which are not members')}`
-    return [found('fail', what, 'correct the option, or connect the node to its cluster')]
+    return [found('fail', what, 'correct the option, or connect the node to its cluster', 'reads-may-be-stale')]
   }
   if (stalenessFrom === undefined && missedMembers.length > 0) return []
   const awaited = stalenessAwaits(status)
@@ -73,5 +79,5 @@ function staleFindings({ members, status }: NodeInspection): readonly Finding[] 
   const bound = stalenessMs === undefined ? 'does not know how stale it is' : `may be ${duration(stalenessMs)} behind`
   const awaits = awaited.length === 0 ? '' : `; it waits for ${listWords(awaited)}`
   const advice = 'it catches up by itself once all members are back and their clocks are correct'
-  return [found('warn', `${name} ${bound}${awaits}`, advice)]
+  return [found('warn', `${name} ${bound}${awaits}`, advice, 'reads-may-be-stale')]
 }

@@ -52,7 +52,14 @@ function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, 
   const set = `hearsay voters set ${wanted.join(' ')}`
   const ofFixed =
     wanted.length === voters.length ? 'hearsay voters replace FORMER NEXT' : `hearsay voters auto && ${set}`
-  return [found('warn', what, `correct the option, or change the voters with: ${mode === 'automatic' ? set : ofFixed}`)]
+  return [
+    found(
+      'warn',
+      what,
+      `correct the option, or change the voters with: ${mode === 'automatic' ? set : ofFixed}`,
+      'the-option-voters-names-other-nodes',
+    ),
+  ]
 }
 
 /** Users who give only some nodes a disk expect those disks to protect the voters. */
@@ -61,7 +68,7 @@ function checkAutomatic(voters: readonly string[], statuses: readonly StatusRepo
   const hasAnyDisk = statuses.some(({ name, fsync }) => voters.includes(name) && fsync !== 'none')
   if (!hasAnyDisk || diskless.length <= voters.length / 2) return []
   const what = `the voters ${listWords(diskless)} have no disk: if they crash together, leases and agreed calls need an operator`
-  return [found('warn', what, 'give another node a data folder')]
+  return [found('warn', what, 'give another node a data folder', 'there-is-only-one-voter-or-voters-have-no-disk')]
 }
 
 /** This is no warning, because most clusters run in one location. */
@@ -89,12 +96,19 @@ function checkFixed(
   // A voter that has lost its disk cannot change the list, and no longer knows whether it is automatic.
   const isVoting = alive.has(first) && !statuses.some(({ name, isVoting }) => name === first && isVoting === false)
   if (voters.length === 1 && isVoting && alive.size >= 3)
-    return [found('warn', `${first} is the only voter, so leases and agreed calls fail while it is away`, advice)]
+    return [
+      found(
+        'warn',
+        `${first} is the only voter, so leases and agreed calls fail while it is away`,
+        advice,
+        'there-is-only-one-voter-or-voters-have-no-disk',
+      ),
+    ]
   const diskless = withoutDisk(voters, statuses)
   const isChosen = statuses.some(({ votersWanted }) => votersWanted !== undefined)
   if (diskless.length === 0 || alive.size < 2 || isChosen) return []
   const what = `${byNumber(voters, 'the only voter is', 'the voters are')} fixed, and ${listWords(diskless)} ${byNumber(diskless, 'has', 'have')} no disk: a deploy with new node names would stop leases and agreed calls`
-  return [found('warn', what, advice)]
+  return [found('warn', what, advice, 'there-is-only-one-voter-or-voters-have-no-disk')]
 }
 
 function checkUnnamed(inspections: readonly NodeView[], members: readonly MemberReport[]): readonly Finding[] {
@@ -104,7 +118,7 @@ function checkUnnamed(inspections: readonly NodeView[], members: readonly Member
   const missing = notAlive(wanted, members)
   const start = missing.length === 0 ? '' : `start ${listWords(missing)}; `
   const advice = `${start}${FIRST_VOTERS_RISK}; then give the nodes the option voters, or once all voters are up, run: hearsay voters set ${wanted.join(' ') || 'NAME…'}`
-  return [found('warn', 'no voters are set, so nobody can get a lease', advice)]
+  return [found('warn', 'no voters are set, so nobody can get a lease', advice, 'no-voters-are-set')]
 }
 
 function notAlive(names: readonly string[], members: readonly MemberReport[]): readonly string[] {
@@ -125,18 +139,23 @@ function checkMajority(
   if (present <= voters.length / 2) {
     const few = `${present === 0 ? 'none' : `only ${present}`} of ${voters.length} voters can vote`
     const what = `${byNumber(voters, 'the only voter cannot vote', few)}, so leases and agreed calls fail`
-    return [found('fail', what, adviceWithoutQuorum(voters, missing, members))]
+    return [found('fail', what, adviceWithoutQuorum(voters, missing, members), 'there-is-no-quorum')]
   }
   return absent.map((voter) => {
     if (!missing.includes(voter)) {
-      return found('warn', `the voter ${voter} does not vote yet`, 'if this lasts, start any voter that is missing')
+      return found(
+        'warn',
+        `the voter ${voter} does not vote yet`,
+        'if this lasts, start any voter that is missing',
+        'a-voter-is-not-alive-or-does-not-vote',
+      )
     }
     const what = members.some(({ name }) => name === voter) ? 'is not alive' : 'is no member any more'
     const advice =
       mode === 'automatic'
         ? 'start it, or add a node with a disk, which will take its seat'
         : `start it, or run: hearsay voters replace ${voter} MEMBER; or let the voters follow the members: ${LET_MOVE}`
-    return found('warn', `the voter ${voter} ${what}`, advice)
+    return found('warn', `the voter ${voter} ${what}`, advice, 'a-voter-is-not-alive-or-does-not-vote')
   })
 }
 

@@ -131,7 +131,8 @@ describe('doctor', () => {
     const nodes = [inspection('a', {}), inspection('b', { rejectedFiles: [{ file, reason: 'the reason' }] })]
     const what = `b has rejected its changed ${file}, and still uses the former one: the reason`
     const advice = expect.stringContaining('do not restart b')
-    expect(checkRejectedFiles(nodes)).toEqual([{ check, verdict: 'warn', what, advice }])
+    const help = expect.stringContaining('#a-node-has-rejected')
+    expect(checkRejectedFiles(nodes)).toEqual([{ check, verdict: 'warn', what, advice, help }])
   })
 
   itNeeds('modes')('warns when every user can read the secret file', () => {
