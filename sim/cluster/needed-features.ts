@@ -5,7 +5,7 @@
 
 import { hasAgreedFlag, type WrittenEntry } from '../../src/core/model/entry.ts'
 import { isHiddenKey } from '../../src/core/model/hidden-key.ts'
-import { type Change, isCounterRevert, isRevert, sparesCollection } from '../../src/core/model/write-request.ts'
+import { type Change, isCounterRevert, isRevert, protectsMergedValue } from '../../src/core/model/write-request.ts'
 import type { ElectionMessage } from '../../src/core/protocol/election-message.ts'
 import type { FeatureWord } from '../../src/core/protocol/features.ts'
 import type { Body } from '../../src/core/protocol/message.ts'
@@ -146,5 +146,5 @@ function* needsOfChange(change: Change): Generator<Need> {
   if ('element' in change) yield { what: 'a change of a merged value', feature: 'values' }
   if (change.kind === 'add' && change.isBatchAdd === true) yield { what: 'an add in a batch', feature: 'batchAdd' }
   if (isRevert(change)) yield { what: 'a revert', feature: isCounterRevert(change) ? 'counterRevert' : 'keyHistory' }
-  if (sparesCollection(change)) yield { what: 'a change that spares a merged value', feature: 'spare' }
+  if (protectsMergedValue(change)) yield { what: 'a change that spares a merged value', feature: 'spare' }
 }

@@ -11,11 +11,11 @@ import type { Store } from '../client/store/store.ts'
 export const DIGEST_MARK = '\u0001sha256:'
 
 /**
- * Returns `key` if it would be valid with `spareBytes` added, and otherwise `head` followed by its digest. Browsers
+ * Returns `key` if it would be valid with `extraBytes` added, and otherwise `head` followed by its digest. Browsers
  * have no synchronous hash function, so there the key is returned unchanged, and the store rejects it.
  */
-export function fitKey(store: Pick<Store<unknown>, 'counter'>, key: string, head = '', spareBytes = 0): string {
-  if (key !== '' && !key.includes(DIGEST_MARK) && isKeyOf(store, key + ' '.repeat(spareBytes))) return key
+export function fitKey(store: Pick<Store<unknown>, 'counter'>, key: string, head = '', extraBytes = 0): string {
+  if (key !== '' && !key.includes(DIGEST_MARK) && isKeyOf(store, key + ' '.repeat(extraBytes))) return key
   // A static import would break browser bundles. Hash UTF-16, because UTF-8 encodes all lone surrogates alike.
   const hash = usableProcess()?.getBuiltinModule?.('node:crypto').createHash('sha256').update(key, 'utf16le')
   return hash === undefined ? key : head + DIGEST_MARK + hash.digest('hex')

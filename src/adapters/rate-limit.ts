@@ -22,7 +22,7 @@ import { UnsentWrites } from './unsent-writes.ts'
 /** The default `timeout` with `passOnStoreError`. A request that will be allowed anyway gains little by waiting. */
 const PASSING_TIMEOUT_MS = 1_000
 /** The key of a counter is limited to 1,000 bytes instead of 1,024, and U+0000 counts twice. */
-const COUNTER_SPARE_BYTES = 24
+const COUNTER_EXTRA_BYTES = 24
 /**
  * How long the end of a window is reused without reading it again. A reset on another server can move the end unnoticed,
  * so this is no longer than the resolution of the `Retry-After` header.
@@ -187,7 +187,7 @@ export class RateLimitStore {
   #run<T>(key: unknown, call: (name: string) => Promise<T>): Promise<T> {
     const text = String(key)
     const zeros = text.split('\0').length - 1
-    return this.#breaker.run(() => call(fitKey(this.#store, text, '', COUNTER_SPARE_BYTES + zeros)))
+    return this.#breaker.run(() => call(fitKey(this.#store, text, '', COUNTER_EXTRA_BYTES + zeros)))
   }
 }
 

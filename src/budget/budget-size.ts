@@ -21,7 +21,7 @@ export interface BudgetSize {
   readonly bytes: number
   /** How much one connection may use beyond `bytes`, by the rule `loan`. */
   readonly loanBytes: number
-  /** The operator has chosen the size, so the rule `spare` does not apply. */
+  /** The operator has chosen the size, so the rule `borrow` does not apply. */
   readonly isFixed: boolean
 }
 

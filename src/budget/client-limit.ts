@@ -1,4 +1,4 @@
-/** Decides how many connections a node has room for, by the rules `admit` and `spare`, and charges their fixed cost. */
+/** Decides how many connections a node has room for, by the rules `admit` and `borrow`, and charges their fixed cost. */
 
 import { CLIENTS_MAX, CONNECTION_BYTES } from './budget-size.ts'
 import type { Ledger } from './ledger.ts'
@@ -8,12 +8,12 @@ const CLIENTS_SHARE = 1 / 2
 const HANDSHAKES_SHARE = 3 / 8
 const SOCKETS_SHARE = 5 / 8
 /**
- * Clients are admitted up to the first fraction of the spare memory, and disconnected above the second. The gap keeps
+ * Clients are admitted up to the first fraction of the unused memory, and disconnected above the second. The gap keeps
  * small changes in the size of the store from disconnecting them.
  */
 const ADMITTED_SHARE = 3 / 4
 const KEPT_SHARE = 7 / 8
-/** Each client beyond this number borrows room for its watches and for one read, within a share of the spare memory. */
+/** Each client beyond this number borrows room for its watches and for one read, within a share of the unused memory. */
 const CROWD_CLIENTS = 256
 const CROWD_BYTES_EACH = 64 * 1024
 const CROWD_SHARE = 1 / 3
@@ -24,7 +24,7 @@ export class ClientLimit {
   /** The rule `backstop` sets this while it waits for the memory of disconnected clients. */
   isRefusing = false
   readonly #ledger: Ledger
-  #spareBytes = 0
+  #unusedBytes = 0
   #isTight = false
 
   constructor(ledger: Ledger) {
@@ -36,7 +36,7 @@ export class ClientLimit {
     return Math.min(CLIENTS_MAX, Math.floor(this.#bytesWith(ADMITTED_SHARE) / CONNECTION_BYTES))
   }
 
-  /** The fixed cost of the clients that must be disconnected because the spare memory has shrunk. */
+  /** The fixed cost of the clients that must be disconnected because the unused memory has shrunk. */
   get excessBytes(): number {
     const { admittedBytes } = this.#ledger
     return admittedBytes > this.#bytesWith(KEPT_SHARE) ? admittedBytes - this.#bytesWith(ADMITTED_SHARE) : 0
@@ -45,12 +45,12 @@ export class ClientLimit {
   get hasTooManyHandshakes(): boolean {
     const { admittedBytes, handshakeBytes, size } = this.#ledger
     const ownBytes = Math.min(HANDSHAKES_SHARE * size.bytes, SOCKETS_SHARE * size.bytes - admittedBytes)
-    return handshakeBytes > ownBytes + (this.#isTight ? 0 : ADMITTED_SHARE * this.#spareBytes)
+    return handshakeBytes > ownBytes + (this.#isTight ? 0 : ADMITTED_SHARE * this.#unusedBytes)
   }
 
   offer(totalBytes: number, isTight: boolean): void {
     const { isFixed, bytes } = this.#ledger.size
-    this.#spareBytes = isFixed ? 0 : Math.max(0, totalBytes - bytes)
+    this.#unusedBytes = isFixed ? 0 : Math.max(0, totalBytes - bytes)
     this.#isTight = isTight
     this.#borrow()
   }
@@ -82,9 +82,9 @@ export class ClientLimit {
     this.#borrow()
   }
 
-  /** The room for the fixed cost of clients, with this share of the spare memory. */
-  #bytesWith(spareShare: number): number {
-    return CLIENTS_SHARE * this.#ledger.size.bytes + spareShare * this.#spareBytes
+  /** The room for the fixed cost of clients, with this share of the unused memory. */
+  #bytesWith(unusedShare: number): number {
+    return CLIENTS_SHARE * this.#ledger.size.bytes + unusedShare * this.#unusedBytes
   }
 
   /**
@@ -95,9 +95,9 @@ export class ClientLimit {
     const ledger = this.#ledger
     const fixedBytes = Math.max(0, ledger.admittedBytes + ledger.handshakeBytes - this.#bytesWith(0))
     const crowdBytes = CROWD_BYTES_EACH * Math.max(0, this.count - CROWD_CLIENTS)
-    const dueBytes = fixedBytes + Math.min(crowdBytes, CROWD_SHARE * this.#spareBytes)
+    const dueBytes = fixedBytes + Math.min(crowdBytes, CROWD_SHARE * this.#unusedBytes)
     const keptBytes = Math.min(ledger.borrowedBytes, ledger.usedBytes - this.#bytesWith(0))
-    ledger.borrowedBytes = Math.floor(Math.min(this.#spareBytes, Math.max(dueBytes, keptBytes)))
+    ledger.borrowedBytes = Math.floor(Math.min(this.#unusedBytes, Math.max(dueBytes, keptBytes)))
     ledger.assertNotNegative()
   }
 }

@@ -22,7 +22,7 @@ const REASONS = {
   slow: 'Disconnected a slow client, because the memory budget for connections is used up',
   overflow: 'Disconnected a client, because the connections exceed their memory budget',
   backlog: 'Disconnected a client that does not read its messages',
-  spare: 'Disconnected a client, because the data now needs the memory of its connection',
+  borrow: 'Disconnected a client, because the data now needs the memory of its connection',
   kernel: 'Disconnected a client, because its socket buffers use memory that the container needs',
   backstop: 'Disconnected a client, because the process is short of memory',
 } as const
@@ -116,7 +116,7 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   /**
-   * The rule `spare`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
+   * The rule `borrow`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
    * process is nevertheless close to its limit, so no further client may borrow.
    */
   offer(totalBytes: number, isTight: boolean): void {
@@ -216,7 +216,7 @@ export class ConnectionBudget implements AccountOwner {
     const ranked = admitted.map((account) => ({ account, bytes: account.transferredBytes }))
     for (const { account } of ranked.sort((a, b) => a.bytes - b.bytes)) {
       if (this.ledger.admittedBytes <= keptBytes) return
-      this.disconnect(account, 'spare')
+      this.disconnect(account, 'borrow')
     }
   }
 

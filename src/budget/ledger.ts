@@ -40,7 +40,7 @@ export class Ledger {
   pacingBytes = 0
   /** The part of the buffers that the rule `loan` covers. */
   lentBytes = 0
-  /** What the rule `spare` adds to the size of the budget. */
+  /** What the rule `borrow` adds to the size of the budget. */
   borrowedBytes = 0
   /** Estimated memory of writes whose acknowledgements are overdue. It is excluded from `usedBytes`. */
   overdueBytes = 0

@@ -115,14 +115,14 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
     )
   })
   if (apart.length === 0) return lost
-  const cutMs = Math.max(...apart.map(({ statusForMs }) => statusForMs))
-  const cut = found(
+  const partitionMs = Math.max(...apart.map(({ statusForMs }) => statusForMs))
+  const partition = found(
     apart.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
-    `the network is partitioned: these nodes have not reached each other for ${duration(cutMs)}: ${sides.map(namesOrCount).join(' | ')}`,
+    `the network is partitioned: these nodes have not reached each other for ${duration(partitionMs)}: ${sides.map(namesOrCount).join(' | ')}`,
     'repair the network between them; until then each side lacks the writes made elsewhere',
     'the-network-is-partitioned',
   )
-  return [cut, ...lost]
+  return [partition, ...lost]
 }
 
 /** Warns long before the cluster has seen too many runs, because no new node can join then. */

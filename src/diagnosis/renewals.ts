@@ -13,7 +13,7 @@ const KEPT_COPIES = 2
 const LASTING_FACTOR = 1.4
 /** Short lifetimes need more than the third copy. Garbage stays some seconds longer than `backlogKeepMs`. */
 const TURNOVER_FACTOR = 1.5
-/** The advised limit has this much to spare, so that slight growth does not bring the warning back. */
+/** The advised limit has this much headroom, so that slight growth does not bring the warning back. */
 const HEADROOM_FACTOR = 1.1
 const MIB = 2 ** 20
 

@@ -105,7 +105,7 @@ function supersedes(change: Report, group: Group): boolean {
     if (first.text === RESTARTED) return isSameMember && change.text !== ALIVE
     return isSameMember && STATUS_CHANGES.has(first.text)
   }
-  // One cut reaches the nodes one after another, and each closes its links at once.
+  // One partition reaches the nodes one after another, and each closes its links at once.
   if (isAboutLink(first)) return group.some(({ node }) => node === change.node)
   return true
 }

@@ -88,7 +88,7 @@ export class ClusterPartitions {
     group.checkOpen()
     checkSides(groups, [...group.names, ...added.map(({ name }) => name)])
     // Repeating the current refusals finds the members that lack the option `faults`.
-    const answers = await Promise.all(added.map((member) => member.refuse(group.beyondCut(member.name))))
+    const answers = await Promise.all(added.map((member) => member.refuse(group.beyondPartition(member.name))))
     const running = added.filter((_, at) => answers[at]?.kind !== 'ended').map(({ name }) => name)
     warnOfSingleGroup(groups, [...group.names, ...running])
     const ended = groups.flat().filter((name) => !group.names.includes(name) && !running.includes(name))
@@ -115,7 +115,7 @@ export class ClusterPartitions {
     if (!partitions.some((groups) => this.#namesAdded(groups))) this.#placed.clear()
     await group.partition(combinedSides(partitions, group.names, [...this.#placed.keys()]))
     const answered = members.map(async (member) => {
-      const { kind } = await member.refuse(group.beyondCut(member.name))
+      const { kind } = await member.refuse(group.beyondPartition(member.name))
       if (kind === 'silent' && member.url !== undefined)
         warnOnce(
           `${member.name} does not answer, and keeps its former links and cuts: let it run during partition and heal`,

@@ -102,7 +102,7 @@ class RunningCluster implements LocalCluster {
       const target = this.#partitions.nameAt(port)
       // The first dial, which precedes the assignment of `client`, goes to a given node.
       if (target === undefined || places.some(({ name }) => name === target)) return false
-      return group.beyondCut(client.node ?? '').includes(target)
+      return group.beyondPartition(client.node ?? '').includes(target)
     }
     const client: Client<V> = connectToNodes(places, options, isCutOff)
     this.#clients = [...this.#clients.filter(({ status }) => status !== 'closed'), client]

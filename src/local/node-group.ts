@@ -43,7 +43,7 @@ export class NodeGroup {
     this.nodes = places.map(
       (place) =>
         new LocalNode(place, {
-          launchSettings: () => ({ ...settings, isAddressNew: this.#isNew, refused: this.beyondCut(place.name) }),
+          launchSettings: () => ({ ...settings, isAddressNew: this.#isNew, refused: this.beyondPartition(place.name) }),
           onDeath: (why) => onDeath?.(place.name, why),
         }),
     )
@@ -79,14 +79,14 @@ export class NodeGroup {
   }
 
   /** The members on other sides than this one. */
-  beyondCut(name: string): readonly string[] {
+  beyondPartition(name: string): readonly string[] {
     const members = [...new Set([...this.names, ...this.sides.flat()])]
     return members.filter((other) => this.sides.some((side) => side.includes(name) && !side.includes(other)))
   }
 
   /** The running nodes on the side of this one, including itself. */
   reachableFrom(name: string): readonly LocalNode[] {
-    const beyond = this.beyondCut(name)
+    const beyond = this.beyondPartition(name)
     return this.running.filter((node) => !beyond.includes(node.name))
   }
 

@@ -438,7 +438,7 @@ export class RespSession implements Subscriber, Holder {
         this.writer.simple('QUEUED')
       }
     } catch (error) {
-      this.writer.cut(length)
+      this.writer.truncate(length)
       if (error === RETRY_LATER) {
         if (counts !== undefined) counts.calls--
         this.#postpone(args)
@@ -610,7 +610,7 @@ export class RespSession implements Subscriber, Holder {
     try {
       definition.run(this, args)
     } catch (error) {
-      writer.cut(length)
+      writer.truncate(length)
       this.#warnIfTooLarge(error)
       writer.error(errorText(error))
     }
@@ -689,7 +689,7 @@ export class RespSession implements Subscriber, Holder {
     try {
       reply(scratch)
     } catch (error) {
-      scratch.cut(0)
+      scratch.truncate(0)
       for (let at = 0; at < commands; at++) this.#writeError(scratch, error)
     }
     this.#replies.fill(slot, scratch.take())

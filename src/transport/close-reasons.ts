@@ -46,7 +46,7 @@ const SYSTEM_WORDS: Readonly<Record<string, string>> = {
 }
 
 /** Truncates a reason at a character boundary so that it fits in a close frame. */
-export function cutReason(reason: string): string {
+export function shortenReason(reason: string): string {
   return reason.slice(0, new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX)).read)
 }
 

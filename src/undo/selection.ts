@@ -33,7 +33,7 @@ export function isSelected(selection: Selection, revision: Revision): boolean {
   return isInPeriod(selection, revision) && (by === undefined || by === writerOf(revision))
 }
 
-/** A sliding period spares reverts, because a later run of the same command must not undo this one. */
+/** A sliding period skips reverts, because a later run of the same command must not undo this one. */
 export function isToBeUndone(selection: Selection, revision: Revision): boolean {
   return isSelected(selection, revision) && !(revision.isRevert && selection.isSliding)
 }

@@ -108,8 +108,8 @@ describe('a partition', () => {
         const answers = cluster(sides, names)
         const [first = [], second = []] = reachabilityOf(answers).sides
         for (const width of [330, 1_200]) {
-          const { positions, cuts } = layOut(graphOf(answers).sides, width)
-          const axis = cuts[0]?.from.x === cuts[0]?.to.x ? 'x' : 'y'
+          const { positions, dividers } = layOut(graphOf(answers).sides, width)
+          const axis = dividers[0]?.from.x === dividers[0]?.to.x ? 'x' : 'y'
           const along = (name: string): number => positions.get(name)?.[axis] ?? Number.NaN
           expect(Math.max(...first.map(along)), `${sides.join(' | ')}`).toBeLessThan(Math.min(...second.map(along)))
         }

@@ -45,14 +45,14 @@ it('fits seven nodes on the screen of a phone', () => {
 
 it('sets the sides of a partition apart, with a cut between them', () => {
   const whole = layOut([placed('a', 'b', 'c')], 900)
-  expect(whole.cuts).toEqual([])
-  const { positions, cuts } = layOut([placed('a', 'b'), placed('c')], 900)
-  expect(cuts).toHaveLength(1)
-  const isLeft = (name: string) => (positions.get(name)?.x ?? 0) < (cuts[0]?.from.x ?? 0)
+  expect(whole.dividers).toEqual([])
+  const { positions, dividers } = layOut([placed('a', 'b'), placed('c')], 900)
+  expect(dividers).toHaveLength(1)
+  const isLeft = (name: string) => (positions.get(name)?.x ?? 0) < (dividers[0]?.from.x ?? 0)
   // Without the cut, c is on the left.
   expect(['a', 'b', 'c'].map(isLeft)).toEqual([false, false, true])
   // On a narrow screen the sides stand below each other.
-  const [below] = layOut([placed('a', 'b'), placed('c')], 300).cuts
+  const [below] = layOut([placed('a', 'b'), placed('c')], 300).dividers
   expect(below?.from.y).toBe(below?.to.y)
 })
 

@@ -20,7 +20,7 @@ it('returns the bytes that were written and not cut', () => {
       const target = kind === 'append' ? new ReplyWriter() : writer
       const values = lengths.map((bytes) => String(index % 10).repeat(bytes))
       for (const value of values) target.text(value)
-      if (kind === 'undone') writer.cut(start)
+      if (kind === 'undone') writer.truncate(start)
       else expected += values.map((value) => `$${value.length}\r\n${value}\r\n`).join('')
       if (kind === 'append') writer.append(target)
       if (kind === 'take') taken.push(...writer.take())

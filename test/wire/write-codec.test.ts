@@ -12,7 +12,7 @@ it.each([
   [['k', null, null, []], { kind: 'delete', ifVersion: null }],
   [['k', null, 5, null], { kind: 'touch', ttlMs: 5 }],
   [['k', null, 0, null], { kind: 'touch', ttlMs: undefined }],
-  [['k', value, 5, null, false], { kind: 'put', value, ttlMs: 5, sparesCollection: true }],
+  [['k', value, 5, null, false], { kind: 'put', value, ttlMs: 5, protectsMergedValue: true }],
   [['k', null, null, null, true], { kind: 'delete', isRevert: true }],
   [['k', null, 5, null, '', 0], { kind: 'add', element: '', by: 0, ttlMs: 5 }],
   [['k', value, null, null, 'fa', null], { kind: 'putElement', element: 'fa', value }],

@@ -1,10 +1,10 @@
 /**
- * Checks the changes with `sparesCollection` for a node that lacks the feature `spare`, by reading the types of their keys
+ * Checks the changes with `protectsMergedValue` for a node that lacks the feature `spare`, by reading the types of their keys
  * before the write is sent. Unlike the check of a newer node, this is not atomic with the write.
  */
 
 import { invalidArgument } from '../../core/errors.ts'
-import { type Change, sparesCollection, widenedWords } from '../../core/model/write-request.ts'
+import { type Change, protectsMergedValue, widenedWords } from '../../core/model/write-request.ts'
 import type { Parts } from '../store/byte-store.ts'
 
 /** Resolves with the changes in a form that the node accepts. Rejects with `ERR_INVALID_ARGUMENT`, or as `read` does. */
@@ -17,12 +17,12 @@ export async function checkCollections(
     const { type } = await read(key)
     if (type !== 'plain') throw invalidArgument(widenedWords(key, type))
   }
-  const keys = new Set(changes.filter(sparesCollection).map(({ key }) => key))
+  const keys = new Set(changes.filter(protectsMergedValue).map(({ key }) => key))
   const mayHaveCollections = features.includes('values')
   if (mayHaveCollections) await Promise.all(Array.from(keys, check))
   return withoutSparing(changes)
 }
 
 export function withoutSparing(changes: readonly Change[]): readonly Change[] {
-  return changes.map((change) => (sparesCollection(change) ? { ...change, sparesCollection: false } : change))
+  return changes.map((change) => (protectsMergedValue(change) ? { ...change, protectsMergedValue: false } : change))
 }

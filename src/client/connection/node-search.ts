@@ -27,7 +27,7 @@ export const DIALS_MAX = 3
  */
 const REST_MS = 10_000
 /** How long failed dials reuse a token that no node has checked, so that an outage does not flood the token service. */
-const SPARE_TOKEN_MS = 60_000
+const UNUSED_TOKEN_MS = 60_000
 /**
  * The head start passes in this many timers. A timer fires once however long the process was busy, so the dial gets
  * several turns of the event loop before its competitors begin.
@@ -81,7 +81,7 @@ export class NodeSearch {
   /** The dials in progress, by address. */
   readonly #dials = new Map<string, Dial>()
   /** The token function's latest result, kept until a node refuses it. `untilMs` is a monotonic time. */
-  #spareToken: { readonly text: string; readonly untilMs: number } | undefined
+  #unusedToken: { readonly text: string; readonly untilMs: number } | undefined
   /** The monotonic time until which an idle client postpones the search. */
   #restsUntilMs = 0
   #cancelNextDial: () => void = () => {}
@@ -125,9 +125,9 @@ export class NodeSearch {
       return
     }
     const dial = this.#addDial(url)
-    const spare = this.#spareToken
+    const unused = this.#unusedToken
     if (typeof token !== 'function') this.#open(dial, token)
-    else if (spare !== undefined && clock.monoMs() < spare.untilMs) this.#open(dial, spare.text)
+    else if (unused !== undefined && clock.monoMs() < unused.untilMs) this.#open(dial, unused.text)
     else {
       dial.cancelTimeout = timers.after(CONNECT_TIMEOUT_MS, () => this.#owner.drop(dial, NO_TOKEN))
       void this.#openWith(dial, token)
@@ -157,7 +157,7 @@ export class NodeSearch {
   }
 
   discardToken(): void {
-    this.#spareToken = undefined
+    this.#unusedToken = undefined
   }
 
   failed(dial: Dial, reason: string): void {
@@ -213,7 +213,7 @@ export class NodeSearch {
     }
     const { clock, failFast } = this.#options
     // With `failFast` a refusal is final, so the token must be fresh.
-    if (!failFast) this.#spareToken = { text, untilMs: clock.monoMs() + SPARE_TOKEN_MS }
+    if (!failFast) this.#unusedToken = { text, untilMs: clock.monoMs() + UNUSED_TOKEN_MS }
     if (this.#dials.size === 0) this.#addDial(this.url)
     const waiting = [...this.#dials.values()].find(({ link }) => link === undefined)
     if (waiting !== undefined) this.#open(waiting, text)

@@ -181,7 +181,7 @@ export class QuorumRoute {
     this.#homeOfFailedDetour = undefined
     this.#current = undefined
     for (const [url, detour] of this.#detours) {
-      // This spares the holder of a lease, which always has a poll in flight.
+      // This exempts the holder of a lease, which always has a poll in flight.
       if (detour !== this.#next && detour.calls.pending === 0) this.#drop(url, detour)
     }
     const { timers } = this.#options

@@ -62,7 +62,7 @@ export async function deleteRange<V>(
       'clear would delete all keys, because the adapter ignores its namespace: use store.sub(prefix)',
     )
   if (isEverything) warnOnce('clear deletes all keys of the cluster, because the adapter did not get a sub-store')
-  const isSpared = sparedKeys(store, range)
+  const isExcluded = excludedKeys(store, range)
   let rest = range
   let deleted = 0
   const deleteAll = async (deletes: readonly { type: 'del'; key: string }[]): Promise<void> => {
@@ -84,7 +84,7 @@ export async function deleteRange<V>(
       const keys = await readKeys(store, { ...rest, reverse, limit: wanted, signal, timeout })
       const last = keys.at(-1)
       if (last === undefined) break
-      const doomed = keys.filter((key) => !isSpared(key))
+      const doomed = keys.filter((key) => !isExcluded(key))
       const steps = Array.from({ length: Math.ceil(doomed.length / STEP_KEYS) }, (_, step) =>
         doomed.slice(step * STEP_KEYS, (step + 1) * STEP_KEYS).map((key) => ({ type: 'del', key }) as const),
       )
@@ -107,7 +107,7 @@ function prefixOf(store: object): string | undefined {
 }
 
 /** Returns whether a key is a revocation that the range covers only by accident. */
-export function sparedKeys(store: object, { gt, gte, lt, lte }: KeyRange): (key: string) => boolean {
+export function excludedKeys(store: object, { gt, gte, lt, lte }: KeyRange): (key: string) => boolean {
   const storePrefix = prefixOf(store) ?? ''
   const isReserved = (bound?: string): boolean =>
     bound !== undefined && (storePrefix + bound).startsWith(RESERVED_PREFIX)

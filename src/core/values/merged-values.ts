@@ -17,7 +17,7 @@ import {
   type ChangeResult,
   isCounterRevert,
   type PlainChange,
-  sparesCollection,
+  protectsMergedValue,
   termsOf,
   widenedWords,
 } from '../model/write-request.ts'
@@ -131,10 +131,10 @@ export class MergedValues {
     return { code: 'ERR_INVALID_ARGUMENT', reason: `its value is not a number, and hides increments of ${hiddenCount}` }
   }
 
-  /** Why the write must be refused, if a change with `sparesCollection` meets one. */
+  /** Why the write must be refused, if a change with `protectsMergedValue` meets one. */
   refusalOfWidening(changes: readonly Change[], now: Now): Refusal | undefined {
     for (const change of changes) {
-      if (!sparesCollection(change) || !this.families.has(change.key)) continue
+      if (!protectsMergedValue(change) || !this.families.has(change.key)) continue
       // The value may have expired since the latest clock reading.
       this.#state.clock.now(now.wallMs)
       const { type = 'plain' } = this.at(change.key)

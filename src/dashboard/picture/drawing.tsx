@@ -72,8 +72,8 @@ export function Drawing({
         {layout.trunks.map((trunk) => (
           <Stroke key={JSON.stringify(trunk)} kind="link trunk" {...trunk} />
         ))}
-        {layout.cuts.map((mark) => (
-          <CutMark key={JSON.stringify(mark)} {...mark} />
+        {layout.dividers.map((mark) => (
+          <Divider key={JSON.stringify(mark)} {...mark} />
         ))}
         <WriteDots sides={graph.sides} positions={layout.positions} writes={writes} radius={layout.cell.radius / 4} />
         {nodes.map((node) => (
@@ -134,7 +134,7 @@ function Stroke({ kind, from, to }: Line & { readonly kind?: string }): JSX.Elem
   return <line class={kind} x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
 }
 
-function CutMark({ from, to }: Line): JSX.Element {
+function Divider({ from, to }: Line): JSX.Element {
   return (
     <g class="cut">
       <Stroke from={from} to={to} />

@@ -40,7 +40,7 @@ interface Block {
   readonly positions: ReadonlyMap<string, Position>
   readonly frames: readonly Frame[]
   /** Lines between the sides of a partition. */
-  readonly cuts: readonly Line[]
+  readonly dividers: readonly Line[]
   /** Lines that stand for all links between hubs and shops. */
   readonly trunks: readonly Line[]
 }
@@ -63,7 +63,7 @@ const ROW_CELL = { width: 82, height: 66, radius: 13, notesMax: 1 }
 /** Three zones fit across a desktop page. */
 const ZONE_WIDTH_MIN = 290
 const HEIGHT_MIN = 280
-const CUT_GAP = 48
+const DIVIDER_GAP = 48
 const FRAME_GAP = 14
 /** Room for the links between hubs and shops. */
 const STAR_GAP = 56
@@ -72,7 +72,7 @@ const FRAME_TITLE = 24
 
 export function layOut(sides: readonly (readonly Placed[])[], width: number): Layout {
   const { cell, blocks, showsAllLinks } = isStar(sides.flat()) ? asStars(sides, width) : asPeers(sides, width)
-  const whole = pack(blocks, width, CUT_GAP, true)
+  const whole = pack(blocks, width, DIVIDER_GAP, true)
   const height = Math.max(HEIGHT_MIN, whole.height)
   const centred = moved(whole, (width - whole.width) / 2, (height - whole.height) / 2)
   return { ...centred, width, height, cell, showsAllLinks }
@@ -177,7 +177,7 @@ function blockOf(nodes: readonly Placed[], positions: readonly Position[], { wid
     height: Math.max(...placed.map(({ y }) => y)) + height - radius,
     positions: new Map(nodes.map(({ name }, at) => [name, placed[at] as Position])),
     frames: [],
-    cuts: [],
+    dividers: [],
     trunks: [],
   }
 }
@@ -200,8 +200,8 @@ function framed(inside: Block, title: string): Block {
   return { ...moved(inside, FRAME_PADDING, FRAME_TITLE), width, height, frames: [frame] }
 }
 
-/** Arranges blocks in rows that wrap at `widthMax`. With `isCut`, partition lines separate them. */
-function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: boolean): Block {
+/** Arranges blocks in rows that wrap at `widthMax`. With `isDivided`, partition lines separate them. */
+function pack(blocks: readonly Block[], widthMax: number, gap: number, isDivided: boolean): Block {
   const lines: Block[][] = []
   for (const block of blocks) {
     const line = lines.at(-1)
@@ -210,16 +210,16 @@ function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: bo
   }
   const width = Math.max(0, ...lines.map((line) => widthOf(line, gap)))
   const placed: Block[] = []
-  const cuts: Line[] = []
+  const dividers: Line[] = []
   let top = 0
   for (const line of lines) {
     const height = Math.max(...line.map((block) => block.height))
-    if (top > 0) cuts.push({ from: { x: 0, y: top - gap / 2 }, to: { x: width, y: top - gap / 2 } })
+    if (top > 0) dividers.push({ from: { x: 0, y: top - gap / 2 }, to: { x: width, y: top - gap / 2 } })
     let left = (width - widthOf(line, gap)) / 2
     for (const [at, block] of line.entries()) {
       const x = left - gap / 2
-      if (at > 0) cuts.push({ from: { x, y: top }, to: { x, y: top + height } })
-      placed.push(moved(block, left, top + (isCut ? (height - block.height) / 2 : 0)))
+      if (at > 0) dividers.push({ from: { x, y: top }, to: { x, y: top + height } })
+      placed.push(moved(block, left, top + (isDivided ? (height - block.height) / 2 : 0)))
       left += block.width + gap
     }
     top += height + gap
@@ -229,7 +229,7 @@ function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: bo
     height: Math.max(0, top - gap),
     positions: new Map(placed.flatMap(({ positions }) => [...positions])),
     frames: placed.flatMap(({ frames }) => frames),
-    cuts: isCut ? cuts : [],
+    dividers: isDivided ? dividers : [],
     trunks: placed.flatMap(({ trunks }) => trunks),
   }
 }
@@ -245,7 +245,7 @@ function moved(block: Block, right: number, down: number): Block {
     ...block,
     positions: new Map([...block.positions].map(([name, position]) => [name, shift(position)])),
     frames: block.frames.map((frame) => ({ ...frame, corner: shift(frame.corner) })),
-    cuts: block.cuts.map(shiftLine),
+    dividers: block.dividers.map(shiftLine),
     trunks: block.trunks.map(shiftLine),
   }
 }

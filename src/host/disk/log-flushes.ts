@@ -3,7 +3,7 @@
  * `fsync: 'always'`, the pushes of peers wait for the next tick, so that many share one system call. No record waits
  * for a timer while a caller waits for it.
  *
- * An idle node appends only the `vector` record of each heartbeat. Those wait for up to ten seconds, which spares flash
+ * An idle node appends only the `vector` record of each heartbeat. Those wait for up to ten seconds, which protects flash
  * memory. To the replica that is just a slow disk: it promises only what is durable, and requests a sync when it needs one.
  */
 

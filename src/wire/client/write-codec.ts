@@ -8,7 +8,7 @@ import {
   isCounterRevert,
   isRevert,
   newValueOf,
-  sparesCollection,
+  protectsMergedValue,
   termsOf,
 } from '../../core/model/write-request.ts'
 import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
@@ -49,11 +49,11 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
   }
 }
 
-/** A change has four fields, or six if it affects a merged value. A revert has one more, as does one that spares a collection. */
+/** A change has four fields, or six if it affects a merged value. A revert has one more, as does one that protects a merged value. */
 function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   writer.array(changes.length)
   for (const change of changes) {
-    writer.array(('element' in change ? 6 : 4) + Number(isRevert(change) || sparesCollection(change)))
+    writer.array(('element' in change ? 6 : 4) + Number(isRevert(change) || protectsMergedValue(change)))
     writer.write(change.key)
     writer.write(newValueOf(change))
     writer.write(packTtl(change))
@@ -63,7 +63,7 @@ function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
       writer.write(change.kind === 'add' ? change.by : undefined)
     }
     if (isRevert(change)) writer.write(packRevert(change))
-    else if (sparesCollection(change)) writer.write(false)
+    else if (protectsMergedValue(change)) writer.write(false)
   }
 }
 
@@ -136,11 +136,11 @@ function readChange(reader: FrameReader, hasElement: boolean): Change {
   return { kind, key, value, ttlMs, ifVersion, element, by } as Change
 }
 
-/** The fifth field is true or the terms for a revert, and false for a change that spares a collection. */
+/** The fifth field is true or the terms for a revert, and false for a change that protects a merged value. */
 function readMarkedChange(reader: FrameReader): Change {
   const change = readChange(reader, false)
   const hasTerms = reader.isArray
-  if (!hasTerms && !reader.boolean('mark')) return { ...change, sparesCollection: true }
+  if (!hasTerms && !reader.boolean('mark')) return { ...change, protectsMergedValue: true }
   if (change.kind !== 'put' && change.kind !== 'delete') reader.fail('a put or a delete: revert')
   if (!hasTerms) return { ...change, isRevert: true }
   reader.array(2, 'terms')

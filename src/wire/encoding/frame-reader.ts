@@ -220,7 +220,7 @@ export class FrameReader {
   }
 
   #byte(what: string): number {
-    return this.#bytes[this.#at++] ?? this.#cut(what)
+    return this.#bytes[this.#at++] ?? this.#endsEarly(what)
   }
 
   #uint16(what: string): number {
@@ -247,12 +247,12 @@ export class FrameReader {
   /** Skips `length` bytes and returns their start. */
   #skip(length: number, what: string): number {
     const start = this.#at
-    if (length > this.#bytes.length - start) this.#cut(what)
+    if (length > this.#bytes.length - start) this.#endsEarly(what)
     this.#at = start + length
     return start
   }
 
-  #cut(what: string): never {
+  #endsEarly(what: string): never {
     return this.fail(`more bytes: ${what}`)
   }
 }

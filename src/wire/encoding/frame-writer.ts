@@ -51,7 +51,7 @@ export class FrameWriter {
   }
 
   /** Removes all bytes after `length`. */
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#at = length
   }
 
@@ -174,7 +174,7 @@ export class FrameWriter {
   #ensureCapacity(bytes: number): void {
     const needed = this.#at + bytes
     if (needed <= this.#bytes.length) return
-    // Without spare bytes, the short fields after a long value would double a buffer that the frame then retains.
+    // Without extra bytes, the short fields after a long value would double a buffer that the frame then retains.
     const wider = new Uint8Array(Math.max(needed + CAPACITY_MIN, 2 * this.#bytes.length))
     wider.set(this.#bytes.subarray(0, this.#at))
     this.#bytes = wider
@@ -187,7 +187,7 @@ const sharedWriter = new FrameWriter()
 /** A frame with a single message. */
 export function packFrame(fields: readonly Packable[], writer: FrameWriter = sharedWriter): Uint8Array {
   // Discards the remains of an earlier frame whose encoding has failed.
-  writer.cut(0)
+  writer.truncate(0)
   writer.write(fields)
   return writer.take()
 }

@@ -19,7 +19,7 @@ type Position = number
 type Compare<Probe> = (row: number, probe: Probe) => number
 
 interface Block {
-  /** May have spare capacity beyond `length`. */
+  /** May have extra capacity beyond `length`. */
   rows: Uint32Array
   length: number
   /** `list` has returned a view of `rows`, so they are copied on write. Appending does not affect such views. */
