@@ -109,7 +109,7 @@ function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster:
   } = claims
   if (!isTokenName(sub)) return 'its claim sub must name the holder'
   if (![aud].flat().some((one) => typeof one === 'string' && bareClusterName(one) === bareClusterName(cluster)))
-    return `its claim aud must name the cluster ${cluster}`
+    return `it was issued for another cluster: its claim aud must name the cluster ${cluster}`
   if (!isSeconds(exp)) return 'its claim exp must be its expiry time in Unix seconds'
   if (!isSeconds(iat) || !isSeconds(nbf) || !isSeconds(first)) return 'its times must be in Unix seconds'
   if (exp <= now) return EXPIRED

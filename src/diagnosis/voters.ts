@@ -171,7 +171,7 @@ function adviceWithoutQuorum(
   const trust = missing.length > 0 && doesMajorityRun ? [TRUST_DISK_ADVICE] : []
   const single = voters.length === 1 ? missing.map(onlyVoterAdvice) : []
   const disks = byNumber(voters, 'the disk of the voter is', 'the disks of most voters are')
-  const wait = `new voters vote after about 80 s; if ${disks} lost, run: hearsay voters set --again MEMBER…`
+  const wait = `if you have just set the voters again, wait about 80 s; otherwise, if ${disks} lost, waiting does not help, so run: hearsay voters set --again MEMBER…`
   return [...start, ...single, ...trust, wait, SET_AGAIN_RISK].join('; ')
 }
 

@@ -59,7 +59,11 @@ export const token: Verb = defineVerb({
       parse: toLifetime,
     },
     ...CLIENT_FLAGS,
-    cluster: { ...CLIENT_FLAGS.cluster, ifEmpty: 'the token may be for another cluster than you intend' },
+    cluster: {
+      ...CLIENT_FLAGS.cluster,
+      describe: `name of the cluster in which the token is valid (default: ${CLUSTER_DEFAULT})`,
+      ifEmpty: 'the token may be for another cluster than you intend',
+    },
   },
   examples: [
     ['hearsay token --name shop --read config/ --write carts/ --ttl 90d', 'a service that needs two parts'],
