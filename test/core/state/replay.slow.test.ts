@@ -72,8 +72,9 @@ describe('a replayed log', () => {
       }),
       { numRuns: depth(5, 60), examples: [[EVERY_RECORD]] },
     )
-    // Only some of the random histories reconcile a value that has expired.
+    // Only some of the random histories reconcile a value that has expired, or keep the cut of an ended run.
     kinds.delete('reconciled')
+    kinds.delete('memberNotes')
     expect([...kinds].sort()).toEqual([
       'clock',
       'commit',
