@@ -20,6 +20,9 @@ interface Surface {
   readonly verbs: Record<string, { operands: unknown }>
 }
 
+/** The surface of 0.7.0 contains those of all earlier releases. */
+const KEPT = RELEASES.slice(RELEASES.findIndex(({ name }) => name === '0.7.0'))
+
 let present: object
 
 beforeAll(async () => {
@@ -28,7 +31,7 @@ beforeAll(async () => {
   present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
 })
 
-it.each(RELEASES)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
+it.each(KEPT)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
   const released: Surface = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
   for (const verb of Object.values(released.verbs)) verb.operands = sameOrOptional(String(verb.operands))
   expect(present).toMatchObject(released)
