@@ -20,7 +20,6 @@ import { page } from './page.ts'
 import { peers } from './peers/peers.ts'
 import { GROUPS } from './peers/rows.ts'
 import { STORE_NAMES } from './peers/stores/list.ts'
-import { pull } from './pull.ts'
 import { resp } from './resp.ts'
 import { type Bench, report, table } from './rounds.ts'
 import { firstSync, recovery } from './scale.ts'
@@ -34,7 +33,6 @@ const BENCHES: readonly Bench[] = [
   sizes,
   log,
   firstSync,
-  pull,
   recovery,
   visible,
   spread,

@@ -94,16 +94,6 @@ export async function untilKeys(keys: number): Promise<void> {
   while (node.status().keys < keys) await sleep(LOOK_AT_KEYS_MS)
 }
 
-/** The same, while it reads a plain key, and reads and increments a counter. */
-export async function useUntilKeys(counter: string, keys: number): Promise<void> {
-  while (node.status().keys < keys) {
-    node.getSync(keyOf(0))
-    await node.get(counter)
-    await node.counter(counter).add(1)
-    await sleep(LOOK_AT_KEYS_MS)
-  }
-}
-
 /** The greatest holds of the event loop since the last call. The first call starts the measurement. */
 export function holds(): Promise<Holds> {
   stalls ??= new LoopStalls()

@@ -26,7 +26,6 @@ const inBothVariants = (what: string): string[] => [`${what}, embedded`, `${what
 
 const ROWS: Readonly<Record<string, readonly string[]>> = {
   log: ['puts, 1 writer', 'puts, 3 writers', 'start, load', 'start, spawn to ready'],
-  pull: ['until the node has merged all', 'hold', 'GC pause'],
   sync: [
     'until the new node has all',
     ...['filling the old node', 'old node', 'new node'].flatMap(costsOf),
