@@ -50,6 +50,8 @@ export function acknowledgements(scene: Scene): Checker {
           )
         // An `ack` of 1 depends on the fsync mode: I4 checks it.
         if (ack === 1) continue
+        // A touch of a missing key writes nothing.
+        if (version.time === 0) continue
         const isOn = ({ seen }: Disk): boolean => (seen.get(version.origin) ?? 0) >= version.time
         const isOnDuplicateOf = (name: string): boolean =>
           [...duplicates].some(([node, own]) => node.nodeName === name && isOn(diskOf(node.name, own)))
