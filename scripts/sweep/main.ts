@@ -12,7 +12,7 @@ import { type SeedReport, soak } from '../../sim/soak/soak.ts'
 import { SoakTally } from '../../sim/soak/soak-tally.ts'
 import { say } from '../support/part.ts'
 import { currentBuild, SavedResults } from './saved-results.ts'
-import { TARGETS, type Target } from './targets.ts'
+import { isRecipe, seedsOf, TARGETS, type Target } from './targets.ts'
 import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './verdict.ts'
 
 const argv = yargs(hideBin(process.argv))
@@ -25,6 +25,7 @@ const argv = yargs(hideBin(process.argv))
     describe: 'run this many times the usual number of seeds; below 1, the statistics are not judged',
   })
   .option('brisk-times', { type: 'number', describe: 'the same for the scenario brisk; by default as --times' })
+  .option('recipe-times', { type: 'number', describe: 'the same for the scenarios of the recipes' })
   .option('jobs', { type: 'number', default: availableParallelism(), describe: 'number of threads' })
   .option('results', { type: 'string', describe: 'save passed seeds in this folder, and skip those that it has' })
   .option('counts', { type: 'boolean', default: false, describe: 'print the mean of every counter' })
@@ -35,6 +36,8 @@ const argv = yargs(hideBin(process.argv))
 const judgesStatistics = argv.times >= 1
 const build = currentBuild()
 const total = new SoakTally()
+/** Every run of a recipe has a long outage, so their number would shift the shares of exemptions. */
+const withoutRecipes = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
 const fullRuns = new SoakTally()
 const failures: string[] = []
@@ -52,11 +55,13 @@ async function sweep(target: Target): Promise<void> {
     if (one.violation !== undefined) say(`${one.violation.id} is broken: ${replayOf(one.seed)}`)
     tally.add(one)
     total.add(one)
-    if (!isBrisk) fullRuns.add(one)
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
+    if (isRecipe(target)) return true
+    withoutRecipes.add(one)
+    if (!isBrisk) fullRuns.add(one)
     return true
   }
-  const seeds = Math.ceil(target.seeds * (isBrisk ? (argv.briskTimes ?? argv.times) : argv.times))
+  const seeds = seedsOf(target, argv)
   const shape = { ...SWARM_DEFAULTS, scenario, shortMemory }
   await soak({ shape, from: argv.from, seeds, jobs: argv.jobs, saved: (seed) => results?.find(seed), report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
@@ -79,7 +84,7 @@ async function sweep(target: Target): Promise<void> {
 
 for (const target of TARGETS) await sweep(target)
 if (judgesStatistics)
-  failures.push(...missedFaults(total), ...new Set([...grownExemptions(fullRuns), ...grownExemptions(total)]))
+  failures.push(...missedFaults(total), ...new Set([...grownExemptions(fullRuns), ...grownExemptions(withoutRecipes)]))
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)

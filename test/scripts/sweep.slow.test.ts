@@ -1,11 +1,11 @@
 /** The sweep covers every scenario, and notices runs that have stopped testing what they are meant to. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { SavedResults } from '../../scripts/sweep/saved-results.ts'
-import { TARGETS } from '../../scripts/sweep/targets.ts'
+import { isRecipe, seedsOf, TARGETS } from '../../scripts/sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults } from '../../scripts/sweep/verdict.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { SCENARIOS, STORY_FAMILIES } from '../../sim/scenarios/index.ts'
@@ -15,6 +15,16 @@ import { SoakTally } from '../../sim/soak/soak-tally.ts'
 it('has a target for the random runs and for every scenario that nodes survive', () => {
   const names = [...SCENARIOS, ...STORY_FAMILIES].filter(({ off }) => off === undefined).map(({ name }) => name)
   expect(new Set(TARGETS.map(({ scenario }) => scenario))).toEqual(new Set([undefined, ...names]))
+})
+
+it("gives a quarter of a release's seeds to the recipes and the strict scenario", () => {
+  const script = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8')
+  const flags = /sweep=\(--times (\S+) --recipe-times (\S+)\)/.exec(script) ?? []
+  const [times = 0, recipeTimes] = flags.slice(1).map(Number)
+  const sumOf = (targets: typeof TARGETS) =>
+    targets.reduce((sum, target) => sum + seedsOf(target, { times, recipeTimes }), 0)
+  const literal = TARGETS.filter((target) => isRecipe(target) || target.scenario === 'strict')
+  expect(sumOf(literal) / sumOf(TARGETS)).toBeGreaterThanOrEqual(0.25)
 })
 
 it('demands something of every scenario', () => {

@@ -21,6 +21,7 @@ import { OLDER_PEER_BUGS } from './older-peer-bugs.ts'
 import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { READINESS_BUGS } from './readiness-bugs.ts'
+import { RECIPE_BUGS } from './recipe-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { RELAY_BUGS } from './relay-bugs.ts'
 import { RESUMPTION_BUGS } from './resumption-bugs.ts'
@@ -42,6 +43,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   reconfiguration: RECONFIGURATION_BUGS,
   collection: COLLECTION_BUGS,
   memory: MEMORY_BUGS,
+  recipes: RECIPE_BUGS,
   pulls: EXCHANGE_BUGS,
   'abridged lists': ABRIDGING_BUGS,
   'pushes and stable time': CLAIMS_BUGS,
