@@ -1,24 +1,20 @@
 /**
  * `npm run proof -- [names…]`: checks with clusters of real processes what the simulator cannot, and prints the measured
- * figures. Topics are failure detection, everyday events, bounded memory, merged values, closing pages, shared text, upgrades
- * and new secrets. Without a name it runs all proofs.
+ * figures. Topics are failure detection, everyday events, bounded memory, closing pages, upgrades and new secrets.
+ * Without a name it runs all proofs.
  */
 
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { messageOf, refuse, type Say, say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
-import { batches } from './batches.ts'
 import { catchUp, catchUpMixed } from './catch-up.ts'
 import { death } from './death.ts'
-import { deploys } from './deploys.ts'
 import { FAULT_KINDS } from './memory/fault-plan.ts'
 import { memory } from './memory.ts'
-import { merged } from './merged.ts'
 import { month, SHAPES } from './month.ts'
 import { pages } from './pages.ts'
 import { secrets } from './secrets.ts'
-import { text } from './text.ts'
 import { upgrade } from './upgrade.ts'
 
 interface Proof {
@@ -27,10 +23,6 @@ interface Proof {
 }
 
 const PROOFS: Readonly<Record<string, Proof>> = {
-  batches: {
-    about: 'readers of every kind find the same total while batches move amounts, under kills, cuts and slow links',
-    run: batches,
-  },
   'catch-up': {
     about: 'a new and a returning node copy a full cache while writes use 10, 50 and 80 % of the link',
     run: catchUp,
@@ -40,17 +32,9 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     run: catchUpMixed,
   },
   death: { about: 'detection of a killed node and of a paused node, five nodes', run: death },
-  deploys: {
-    about: 'rolling deploys of three nodes without disks, with new names, under competing locks',
-    run: deploys,
-  },
   memory: {
     about: 'three full caches in containers of 384 MiB endure faults and demanding clients, for 45 minutes',
     run: memory,
-  },
-  merged: {
-    about: 'counters and maps under cuts, kills and lost disks, 50,000 additions and 5,000 fields a round',
-    run: merged,
   },
   month: {
     about: 'an application lives through the everyday events of a few servers, of shops or of a fleet, for an hour',
@@ -60,7 +44,6 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     about: 'notes written right before a reload, a change of page and a closed tab, in Chromium, Firefox and WebKitGTK',
     run: pages,
   },
-  text: { about: 'random edits of editors and devices under cuts, kills and folds, 2,000 a round', run: text },
   upgrade: {
     about: 'three nodes of each release become nodes of this version under load, one after the other',
     run: upgrade,
@@ -72,10 +55,7 @@ const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(14
 const argv = yargs(hideBin(process.argv))
   .scriptName('proof')
   .usage(`$0 [names…]\n\n${list.join('\n')}`)
-  .option('rounds', {
-    type: 'number',
-    describe: 'batches, death, merged, pages, text: number of faults; deploys: their number',
-  })
+  .option('rounds', { type: 'number', describe: 'death, pages: number of faults' })
   .option('seconds', { type: 'number', describe: 'memory, month, upgrade, secrets: duration of the writes, s' })
   .option('sessions', { type: 'number', describe: 'memory: new sessions of 4 kB a second' })
   .option('cache-kb', { type: 'number', describe: 'memory: writes to the cache, kB a second' })

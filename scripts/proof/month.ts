@@ -1,7 +1,7 @@
 /**
  * A month in an hour. An application uses flags, sessions, rate limits, locks, merged values and watches on a few servers,
- * in a chain of shops, or in a fleet of pods. The everyday events of that shape repeat in random order. After each one,
- * every feature must work, without an operator.
+ * in a chain of shops, in a fleet of pods, or in another shape of cluster. The everyday events of that shape repeat in random
+ * order. After each one, every feature must work, without an operator.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,19 +11,23 @@ import { Counts } from '../chaos/counts.ts'
 import { messageOf, type Say } from '../support/part.ts'
 import type { Scope } from '../support/scope.ts'
 import { Application } from './month/application.ts'
+import { embeddedShape } from './month/embedded/shape.ts'
 import type { BoundEvent } from './month/event.ts'
 import { saveEvidence } from './month/evidence.ts'
 import { fleetShape } from './month/fleet/shape.ts'
+import { podsShape } from './month/pods/shape.ts'
 import { serversShape } from './month/servers/shape.ts'
 import type { Shape } from './month/shape.ts'
 import { shopsShape } from './month/shops/shape.ts'
 
-type ShapeName = 'servers' | 'shops' | 'fleet'
+type ShapeName = 'servers' | 'shops' | 'fleet' | 'embedded' | 'pods'
 
 export const SHAPES: Readonly<Record<ShapeName, (scope: Scope) => Promise<Shape>>> = {
   servers: serversShape,
   shops: shopsShape,
   fleet: fleetShape,
+  embedded: embeddedShape,
+  pods: podsShape,
 }
 
 /** Ends a stage that hangs, as when a node never starts. */

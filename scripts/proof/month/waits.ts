@@ -8,6 +8,8 @@ import { isTransient } from '../upgrade/call-loops.ts'
 import { type Caller, PATIENCE_MS, switchedOn } from '../upgrade/workload.ts'
 
 const COLLECTION_MS_MAX = 120_000
+/** After a write with `ack: 'all'`, a node may report itself this stale. About one second is normal. */
+const STALENESS_MS_MAX = 5_000
 const QUOTED_CHARS = 1_000
 
 /** Repeats `read`, also after a transient error, until it returns `expected`. */
@@ -43,6 +45,23 @@ export async function writeAtEach(callers: readonly Caller[], ack: number | 'all
   const options = { ack, timeout: PATIENCE_MS }
   await Promise.all(switchedOn(callers).map(({ name, client }) => client.put(`audits/${name}`, mark, options)))
   return mark
+}
+
+/** Resolves when the node of each caller has the writes that any of them has made so far. All members must run. */
+export async function untilAllHaveAll(callers: readonly Caller[]): Promise<void> {
+  await writeAtEach(callers, 'all')
+  for (const { name, client } of callers) await client.get(`audits/${name}`, { maxStaleness: STALENESS_MS_MAX })
+}
+
+/** Waits until the nodes of the callers are the only members, are linked to each other, and can all vote. */
+export async function untilAllVote(callers: readonly Caller[]): Promise<void> {
+  const { length } = callers
+  for (const { name, client } of callers)
+    await untilEqual(`${name} has found the others`, { members: length, linked: length, voting: length }, async () => {
+      const [members, { quorum }] = await Promise.all([client.admin.members(), client.admin.status()])
+      const linked = members.filter(({ self, linked, status }) => self || (linked && status === 'alive'))
+      return { members: members.length, linked: linked.length, voting: quorum?.available.length }
+    })
 }
 
 /** Deletes a key, and waits until the nodes of all callers have collected its tombstone. Returns a summary. */

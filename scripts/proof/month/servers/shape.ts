@@ -4,12 +4,9 @@ import type { Scope } from '../../../support/scope.ts'
 import { CURRENT, LATEST_RELEASE, unpackRelease } from '../../release.ts'
 import { boundTo } from '../event.ts'
 import { type Shape, TWO_COPIES } from '../shape.ts'
-import { untilTombstonesAreCollected, writeAtEach } from '../waits.ts'
+import { untilAllHaveAll, untilTombstonesAreCollected } from '../waits.ts'
 import { EVERYDAY_EVENTS, UPGRADE } from './events.ts'
 import { Site } from './site.ts'
-
-/** After a write with `ack: 'all'`, a node may report itself this stale. About one second is normal. */
-const STALENESS_MS_MAX = 5_000
 
 export async function serversShape(scope: Scope): Promise<Shape> {
   const released = await unpackRelease(LATEST_RELEASE)
@@ -37,10 +34,7 @@ export async function serversShape(scope: Scope): Promise<Shape> {
       await site.untilComplete()
       await site.untilThreeVote()
     },
-    async untilReplicated() {
-      await writeAtEach(callers, 'all')
-      for (const { name, client } of callers) await client.get(`audits/${name}`, { maxStaleness: STALENESS_MS_MAX })
-    },
+    untilReplicated: () => untilAllHaveAll(callers),
     async finish(say) {
       say(await untilTombstonesAreCollected(callers))
     },

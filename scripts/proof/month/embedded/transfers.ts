@@ -7,7 +7,7 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Redis } from 'ioredis'
-import type { Client } from '../../../src/client/index.ts'
+import type { Client } from '../../../../src/client/index.ts'
 import { ACCOUNTS, FIRST_BALANCE } from './audit.ts'
 import { directClient, type Ports, redisClient } from './direct-clients.ts'
 

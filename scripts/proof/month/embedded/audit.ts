@@ -1,8 +1,8 @@
 /** The accounts between which the writer moves amounts, and the check of their total by each kind of reader. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Mirror, Store } from '../../../src/client/index.ts'
-import { storeErrorOf } from '../../chaos/ledger.ts'
+import type { Mirror, Store } from '../../../../src/client/index.ts'
+import { storeErrorOf } from '../../../chaos/ledger.ts'
 
 export const PREFIX = 'account/'
 export const ACCOUNTS: readonly string[] = Array.from({ length: 300 }, (_, at) => PREFIX + at)

@@ -5,20 +5,20 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
-import type { Client, Lease } from '../../../src/client/index.ts'
-import type { Counts } from '../../chaos/counts.ts'
-import { freePorts } from '../../support/free-ports.ts'
-import { startLanes } from '../../support/lanes.ts'
-import { messageOf } from '../../support/part.ts'
-import type { Scope } from '../../support/scope.ts'
-import { ServedNode } from '../../support/served-node.ts'
-import type { Build } from '../release.ts'
-import { isTransient } from '../upgrade/call-loops.ts'
-import { TRANSIENT_REPLY, UNLOCK } from '../upgrade/lock-workload.ts'
+import type { Client, Lease } from '../../../../src/client/index.ts'
+import type { Counts } from '../../../chaos/counts.ts'
+import { startLanes } from '../../../support/lanes.ts'
+import { messageOf } from '../../../support/part.ts'
+import type { Scope } from '../../../support/scope.ts'
+import { ServedNode } from '../../../support/served-node.ts'
+import type { Build } from '../../release.ts'
+import { isTransient } from '../../upgrade/call-loops.ts'
+import { TRANSIENT_REPLY, UNLOCK } from '../../upgrade/lock-workload.ts'
 import type { Contest } from './contest.ts'
 
 /** Longer than any acceptable pause, so that a lock which nobody frees shows in the result, ms. */
 const LOCK_MS = 10_000
+const LOCK_KEY = 'contested-lock'
 const RETRY_MS_MAX = 20
 
 /** What the applications of all pods share. */
@@ -30,6 +30,14 @@ export interface Arena {
   /** Calls that failed with an error that permits a retry. */
   readonly failures: Counts
   readonly faults: string[]
+}
+
+export interface PodSettings {
+  readonly name: string
+  readonly build: Build
+  /** For hearsay's clients, and for those of Redis. */
+  readonly ports: readonly number[]
+  readonly seeds: readonly Pod[]
 }
 
 export class Pod {
@@ -58,13 +66,16 @@ export class Pod {
     this.#redis.on('error', (error) => arena.faults.push(`${name}: ${error.message}`))
   }
 
-  static async start(scope: Scope, name: string, build: Build, seeds: readonly Pod[], arena: Arena): Promise<Pod> {
-    const ports = await freePorts(2)
+  static async start(scope: Scope, { name, build, ports, seeds }: PodSettings, arena: Arena): Promise<Pod> {
     const [listen = '', resp = ''] = ports.map((port) => `127.0.0.1:${port}`)
     const seedList = seeds.length === 0 ? listen : seeds.map(({ address }) => address).join()
     const flags = ['--name', name, '--listen', listen, '--resp', resp, '--seeds', seedList, '--log-level', 'warn']
     const node = await ServedNode.start(scope, { main: build.main, flags })
     return scope.keep(new Pod(name, build, node, ports, arena))
+  }
+
+  get log(): string {
+    return this.#node.stderr.text
   }
 
   async startApplication(): Promise<void> {
@@ -108,11 +119,11 @@ export class Pod {
     const expiresMs = performance.now() + LOCK_MS
     let isRefused = false
     try {
-      isRefused = (await this.#redis.set('lock', token, 'PX', LOCK_MS, 'NX')) === null
+      isRefused = (await this.#redis.set(LOCK_KEY, token, 'PX', LOCK_MS, 'NX')) === null
       if (!isRefused) await this.#arena.lock.hold(token, () => performance.now() < expiresMs)
     } finally {
       // After an unknown outcome the lock may be ours too.
-      if (!isRefused) await this.#redis.eval(UNLOCK, 1, 'lock', token)
+      if (!isRefused) await this.#redis.eval(UNLOCK, 1, LOCK_KEY, token)
     }
   }
 

@@ -1,7 +1,7 @@
 /** Clients that bypass the narrow link of a node, and never move to another node. */
 
 import { Redis } from 'ioredis'
-import { type Client, connect, string } from '../../../src/client/index.ts'
+import { type Client, connect, string } from '../../../../src/client/index.ts'
 
 export interface Ports {
   readonly port: number

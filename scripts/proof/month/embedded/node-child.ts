@@ -1,13 +1,13 @@
 /** A node with its embedded readers, in a child process. */
 
-import { createNode, type HearsayNode, type NodeOptions, string } from '../../../src/index.ts'
+import { createNode, type HearsayNode, type NodeOptions, string } from '../../../../src/index.ts'
 import { ACCOUNTS, Audit, type Tally } from './audit.ts'
 
 const audit = new Audit()
 let node: HearsayNode<string>
 
 export async function open(options: NodeOptions<string>): Promise<void> {
-  node = await createNode({ ...options, codec: string, faults: true, logLevel: 'error' })
+  node = await createNode({ ...options, codec: string, faults: true, logLevel: 'warn' })
 }
 
 export async function startReaders(): Promise<void> {

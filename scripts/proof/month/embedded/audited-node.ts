@@ -2,13 +2,13 @@
 
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { string } from '../../../src/client/index.ts'
-import { createNode } from '../../../src/index.ts'
-import { restoreFolder } from '../../../src/node/backup-tools.ts'
-import { freePorts } from '../../support/free-ports.ts'
-import { NarrowLink } from '../../support/narrow-link.ts'
-import { RemoteModule } from '../../support/remote-module.ts'
-import type { Scope } from '../../support/scope.ts'
+import { string } from '../../../../src/client/index.ts'
+import { createNode } from '../../../../src/index.ts'
+import { restoreFolder } from '../../../../src/node/backup-tools.ts'
+import { freePorts } from '../../../support/free-ports.ts'
+import { NarrowLink } from '../../../support/narrow-link.ts'
+import { RemoteModule } from '../../../support/remote-module.ts'
+import type { Scope } from '../../../support/scope.ts'
 import { ACCOUNTS, type Audit } from './audit.ts'
 import { directClient, type Ports } from './direct-clients.ts'
 import type * as NodeChild from './node-child.ts'
@@ -29,6 +29,16 @@ export class AuditedNode {
     this.#folder = scope.folder('proof')
   }
 
+  /** Bypasses the link. */
+  get url(): string {
+    return `ws://127.0.0.1:${this.ports.port}`
+  }
+
+  /** What the current process has logged. */
+  get log(): string {
+    return this.#child?.stderr.text ?? ''
+  }
+
   async choosePorts(): Promise<void> {
     const [port = 0, redisPort = 0] = await freePorts(2)
     this.ports = { port, redisPort }
@@ -36,7 +46,7 @@ export class AuditedNode {
   }
 
   async start(seeds: readonly string[]): Promise<void> {
-    this.#child = new RemoteModule(this.#scope, this.name, new URL('./node-child.js', import.meta.url))
+    this.#child = new RemoteModule(this.#scope, this.name, new URL('./node-child.js', import.meta.url), [], 'pipe')
     await this.#child.ask('open', {
       name: this.name,
       listen: `127.0.0.1:${this.ports.port}`,
@@ -51,10 +61,17 @@ export class AuditedNode {
     await this.#child?.ask('startReaders')
   }
 
-  /** Adds the results of the embedded readers to the audit, and kills the process. */
-  async kill(audit: Audit): Promise<void> {
+  /** Adds the results of the embedded readers to the audit. Call it once for each process. */
+  async reportTo(audit: Audit): Promise<void> {
     for (const [kind, tally] of (await this.#child?.ask('tallies')) ?? []) audit.add(kind, tally)
+  }
+
+  async kill(): Promise<void> {
     await this.#child?.kill()
+  }
+
+  eraseDisk(): Promise<void> {
+    return rm(join(this.#folder, 'data'), { recursive: true })
   }
 
   /** Takes a backup, restores it as a cluster of its own, and reads the accounts there. */

@@ -1,0 +1,53 @@
+/** Three pods without disks, the fewest that have three voters. Each deploy must pass every seat on to a new name. */
+
+import { Scope } from '../../../support/scope.ts'
+import { CURRENT, type Release, releasesWith, unpackRelease } from '../../release.ts'
+import type { BoundEvent } from '../event.ts'
+import { type Shape, TWO_COPIES } from '../shape.ts'
+import { untilAllHaveAll, untilAllVote, untilTombstonesAreCollected } from '../waits.ts'
+import { Deployment, PLACES } from './deployment.ts'
+
+export async function podsShape(scope: Scope): Promise<Shape> {
+  // The pods have a scope of their own, so that they end after the callers.
+  const deployment = await Deployment.start(scope.keep(new Scope()))
+  const urls = PLACES.map((place) => `ws://127.0.0.1:${deployment.portsOf(place)[0]}`)
+  const callers = urls.map((url, place) => ({
+    name: `server${place + 1}`,
+    build: CURRENT,
+    client: scope.keep(CURRENT.connect(url, { discover: false })),
+    redisUrl: `redis://127.0.0.1:${deployment.portsOf(place)[1]}`,
+  }))
+  const newNames = (): string => `to ${deployment.pods.map(({ name }) => name).join(', ')}`
+  return {
+    durable: TWO_COPIES,
+    callers,
+    failoverClients: [{ name: CURRENT.name, build: CURRENT, client: scope.keep(CURRENT.connect(urls)) }],
+    firstEvents: releasesWith('agreement').map(deploysBeside),
+    everydayEvents: [
+      { kind: 'deploy', run: () => deployment.roll().then(newNames) },
+      { kind: 'deploy with a surge', run: () => deployment.surge().then(newNames) },
+    ],
+    startWorkloads: () => [deployment],
+    untilComplete: () => untilAllVote(callers),
+    untilReplicated: () => untilAllHaveAll(callers),
+    async finish(say) {
+      say(await untilTombstonesAreCollected(callers))
+    },
+    runningUrls: () => urls,
+    logs: () => new Map(deployment.pods.map(({ name, log }) => [name, log])),
+  }
+}
+
+/** These deploys have a cluster of their own, since old releases lack features that the application uses. */
+function deploysBeside(release: Release): BoundEvent {
+  const run = async (): Promise<string> => {
+    await using scope = new Scope()
+    const released = await unpackRelease(release)
+    scope.defer(released.remove)
+    const deployment = await Deployment.start(scope, released)
+    await deployment.surge()
+    await deployment.roll()
+    return await deployment.judge()
+  }
+  return { kind: `deploys beside ${release.commit}`, run }
+}
