@@ -33,8 +33,9 @@ it('cuts, heals and compares added members, and ignores one that has ended', asy
   await minority.has('mode')
   const warnings = await warningsOf(async () => {
     await cluster.partition(['n1', 'n2', 'web1'], ['n3', 'web2'])
-    expect(linksOf(web1)).toEqual(['n1', 'n2'])
-    expect(linksOf(web2)).toEqual(['n3'])
+    // A link that is closing is listed until its other end has answered.
+    await expect.poll(() => linksOf(web1)).toEqual(['n1', 'n2'])
+    await expect.poll(() => linksOf(web2)).toEqual(['n3'])
     // The client has discovered web1, which reaches a quorum.
     await expect(minority.put('x', 1, { agree: true, timeout: 4_000 })).rejects.toMatchObject({ retryable: true })
     await cluster.heal()
@@ -49,7 +50,8 @@ it('cuts, heals and compares added members, and ignores one that has ended', asy
 
     await cluster.partition(['n1', 'n2', 'web1'], ['n3', 'web2'])
     await cluster.partition(['n1', 'n2'], ['n3'])
-    expect(linksOf(web1), 'a partition that names no added member leaves them on their sides').toEqual(['n1', 'n2'])
+    // A partition that names no added member leaves them on their sides.
+    await expect.poll(() => linksOf(web1)).toEqual(['n1', 'n2'])
     await web2.close()
     await cluster.heal()
     await cluster.converged()
