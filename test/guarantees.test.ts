@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { CHECKS as KINDS } from '../sim/history/checks.ts'
 import { EXEMPTIONS, STATED_EXCEPTIONS } from '../sim/oracle/exemptions.ts'
 import { GUARANTEED } from '../sim/program/user-verdicts.ts'
 import { rules } from '../sim/run/run.ts'
@@ -63,6 +64,30 @@ describe('the table of checks', () => {
   it('names only test files that exist', () => {
     const paths = CHECKS.filter(isTestFile).map((check) => check.replaceAll('`', ''))
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([])
+  })
+})
+
+describe('the tables of kinds', () => {
+  const checksOfKind = (kind: string): string[] => Object.keys(KINDS).filter((check) => KINDS[check]?.kind === kind)
+  const [data, guarantees] = INVARIANTS.table('| kind | effect | checks |').map(([, , ids = '']) => ids.split(', '))
+
+  it('give every invariant of the simulator a kind', () => {
+    const invariants = Object.keys(KINDS).filter((check) => !check.includes(' '))
+    expect(invariants).toEqual(rules().map(({ id }) => id))
+  })
+
+  it('list the checks of final data', () => {
+    expect(data).toEqual(checksOfKind('data'))
+  })
+
+  it('list the other checks that fail a run', () => {
+    expect(guarantees).toEqual(checksOfKind('guarantee'))
+  })
+
+  it('explain each counted check once', () => {
+    const rows = INVARIANTS.table('| counted check | finding | what still fails a run |')
+    const listed = rows.flatMap(([checks = '']) => named(checks, /`(.+?)`/g))
+    expect(listed.toSorted()).toEqual(checksOfKind('counted').toSorted())
   })
 })
 

@@ -1,16 +1,19 @@
 /**
  * `npm run sim:sweep` runs seeds of every scenario of the simulator with all checkers. It fails if an invariant breaks,
- * if the runs no longer reach the situations that they are meant to test, or if an exemption of a checker has grown.
+ * if counted findings exceed their rates, if the runs no longer reach the situations that they are meant to test, or if
+ * an exemption of a checker has grown.
  */
 
 import { availableParallelism } from 'node:os'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
+import { KIND_TEXTS, kindOf } from '../../sim/history/checks.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { brisk } from '../../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../../sim/soak/soak.ts'
 import { SoakTally } from '../../sim/soak/soak-tally.ts'
 import { say } from '../support/part.ts'
+import { type Group, judgeCounted } from './rates.ts'
 import { currentBuild, SavedResults } from './saved-results.ts'
 import { isRecipe, seedsOf, TARGETS, type Target } from './targets.ts'
 import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './verdict.ts'
@@ -22,7 +25,7 @@ const argv = yargs(hideBin(process.argv))
   .option('times', {
     type: 'number',
     default: 1,
-    describe: 'run this many times the usual number of seeds; below 1, the statistics are not judged',
+    describe: 'run this many times the usual number of seeds; below 1, coverage and exemptions are not judged',
   })
   .option('brisk-times', { type: 'number', describe: 'the same for the scenario brisk; by default as --times' })
   .option('recipe-times', { type: 'number', describe: 'the same for the scenarios of the recipes' })
@@ -40,7 +43,10 @@ const total = new SoakTally()
 const withoutRecipes = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
 const fullRuns = new SoakTally()
+const briskRuns = new SoakTally()
 const failures: string[] = []
+/** Counted check → its first finding, and the command that replays it. */
+const examples = new Map<string, string>()
 
 async function sweep(target: Target): Promise<void> {
   const { scenario, shortMemory } = target
@@ -58,7 +64,8 @@ async function sweep(target: Target): Promise<void> {
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
     if (isRecipe(target)) return true
     withoutRecipes.add(one)
-    if (!isBrisk) fullRuns.add(one)
+    if (isBrisk) briskRuns.add(one)
+    else fullRuns.add(one)
     return true
   }
   const seeds = seedsOf(target, argv)
@@ -76,10 +83,26 @@ async function sweep(target: Target): Promise<void> {
   say(
     `${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; mean of all runs: ${means.join(', ')}`,
   )
-  for (const { seed, violation } of tally.failed)
-    failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
+  for (const { seed, violation } of tally.failed) {
+    if (violation === undefined) continue
+    failures.push(
+      `${violation.id} is broken: ${violation.finding}\n  kind: ${KIND_TEXTS[kindOf(violation)]}\n  ${replayOf(seed)}`,
+    )
+  }
+  for (const { check, finding, seed } of tally.counted())
+    if (!examples.has(check)) examples.set(check, `${finding}\n  ${replayOf(seed)}`)
   failures.push(...missedCounters({ scenario, seeds, reaches: target.strikes ?? {} }, tally))
   if (judgesStatistics) failures.push(...missedCounters(target, tally))
+}
+
+function judgeRates(group: Group, tally: SoakTally): void {
+  say(`\nCounted findings in ${tally.ran} ${group} runs (found, expected, limit):`)
+  for (const { check, runs, expectedRuns, runsMax } of judgeCounted(group, tally)) {
+    const figures = [runs, expectedRuns.toFixed(1), runsMax].map((figure) => String(figure).padStart(6))
+    say(`${figures.join(' ')}  ${check}`)
+    if (runs <= runsMax) continue
+    failures.push(`${check} was counted in ${runs} ${group} runs, and the limit is ${runsMax}: ${examples.get(check)}`)
+  }
 }
 
 for (const target of TARGETS) await sweep(target)
@@ -90,6 +113,10 @@ say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)
 say('\nClean-up and recovery after the last fault:')
 for (const line of total.waitLines()) say(`  ${line}`)
+judgeRates('full', fullRuns)
+judgeRates('brisk', briskRuns)
+say('\nAn example of each counted finding:')
+for (const [check, example] of examples) say(`${check}: ${example}`)
 say(`\n${total.ran} runs from seed ${argv.from}, trace ${total.trace}`)
 for (const failure of failures) say(`FAILED: ${failure}`)
 process.exitCode = failures.length === 0 ? 0 : 1

@@ -59,7 +59,6 @@ const TEXTS = {
     'a node is unaware of a write made under its name, because its disk was replaced or a duplicate node made the write',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
-  eventBeyondCursor: 'a resumed watch repeats an event, because a node short of memory had sent it ahead of the cursor',
   deleteOfAbsentCacheKey: 'a watch misses a late delete of a cached key that it already knows to be absent',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
   floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',

@@ -2,6 +2,7 @@
 
 import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
+import type { Noticed } from '../history/checks.ts'
 import { Violation } from '../history/violation.ts'
 import type { Scene } from './checker.ts'
 import type { Exemption } from './exemptions.ts'
@@ -45,6 +46,11 @@ export abstract class SceneChecker {
   /** `mustAwait` for a probe. */
   protected *eventually(goal: string, finding: () => string | undefined): Generator<number, void> {
     while (this.mustAwait(goal, finding())) yield this.scene.world.nowMs + POLL_MS
+  }
+
+  /** Reports a finding of a counted check. The run and this checker continue. */
+  protected count(check: Noticed, finding: string): void {
+    this.scene.ledger.counted.add(this, check, finding)
   }
 
   /** Creates the error that ends the run with this finding. */

@@ -1,6 +1,6 @@
 /**
  * How long the checkers have waited for internal clean-up and recovery. The manual promises no time for these, so one
- * generous deadline applies to all of them, and their times are only statistics.
+ * generous deadline applies to all of them, and an unusual time is only counted (`history/checks.ts`).
  */
 
 import { getOrInsert } from '../get-or-insert.ts'
@@ -25,7 +25,12 @@ export class Waits {
     const beganMs = this.#beganMs.get(goal)
     if (beganMs === undefined) return
     this.#beganMs.delete(goal)
+    this.add(goal, nowMs - beganMs)
+  }
+
+  /** Records a wait that has a deadline of its own. */
+  add(goal: string, waitedMs: number): void {
     const name = WAIT_PREFIX + goal
-    this.counts[name] = Math.max(this.counts[name] ?? 0, Math.round(nowMs - beganMs))
+    this.counts[name] = Math.max(this.counts[name] ?? 0, Math.round(waitedMs))
   }
 }

@@ -4,7 +4,7 @@
 
 import type { SimLimits } from '../cluster/sim-limits.ts'
 import { isProcessFault } from '../faults/index.ts'
-import { PROGRAM_ENDS, Violation } from '../history/violation.ts'
+import { endRun, PROGRAM_ENDS, Violation } from '../history/violation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
 import { type RunWatch, Simulation } from '../run/simulation.ts'
@@ -59,7 +59,7 @@ export async function runProgram(
   user?: UserRun,
 ): Promise<ProgramRun> {
   const verdicts = user?.verdicts
-  const judging = verdicts && { checkers: verdicts.checkers, excuses: (one: Violation) => verdicts.excuses(one) }
+  const judging = user && judgingOf(user)
   const steps = plan.steps.filter((step) => !isProcessFault(step))
   const simulation = new Simulation({ ...plan, steps }, { ...watch, ...judging }, limits)
   const program = new Program(simulation, watch.recorder)
@@ -97,6 +97,15 @@ export async function runProgram(
   const { clients, log } = program
   const result = resultOf(plan, simulation, violation)
   return { result, error, clients, processes: log.processes, course: program.course }
+}
+
+function judgingOf({ verdicts }: UserRun): RunWatch {
+  if (verdicts === undefined) return { counted: endRun }
+  return {
+    checkers: verdicts.checkers,
+    excuses: (violation) => verdicts.excuses(violation),
+    counted: (violation) => verdicts.counted(violation),
+  }
 }
 
 /** An error before the first `await` of the program counts as a rejection, too. */

@@ -6,17 +6,14 @@
  */
 
 import { CHECKERS } from '../checkers/index.ts'
+import { CHECKS } from '../history/checks.ts'
 import { isWrite, namedKeys } from '../history/history.ts'
 import { type Invariant, PROGRAM_ENDS, Violation } from '../history/violation.ts'
 import type { Checker, MakeChecker, Scene } from '../oracle/checker.ts'
 import { NODES_KEEP_RUNNING } from '../run/simulation.ts'
 
 /** The invariants that docs/guarantees.md names. */
-export const GUARANTEED: ReadonlySet<string> = new Set(
-  [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 15, 18, 22, 23, 28, 29, 30, 31, 32, 33, 37, 38, 39, 40, 42, 43, 44].map(
-    (number) => `I${number}`,
-  ),
-)
+export const GUARANTEED: ReadonlySet<string> = new Set(Object.keys(CHECKS).filter((id) => CHECKS[id]?.judgesPrograms))
 /** These rest on what the voters have promised. */
 const OF_VOTERS: ReadonlySet<string> = new Set(['I28', 'I29', 'I32'])
 /** These compare merged values with the calls of the simulator's own clients. */
@@ -41,6 +38,11 @@ export class UserVerdicts {
     this.#scene?.world.say(`${violation.id} is no longer checked, since ${reason}. It has found: ${violation.finding}`)
     if (GUARANTEED.has(violation.id)) this.warnings.push(`${violation.id} does not apply to this run, since ${reason}`)
     return true
+  }
+
+  /** A counted finding stops a checker like any other, unless that checker must keep judging a guarantee. */
+  counted(violation: Violation): void {
+    if (!GUARANTEED.has(violation.id)) throw violation
   }
 
   #excuseOf({ id }: Invariant): string | undefined {

@@ -35,13 +35,13 @@ describe('sim run', () => {
     expect(stdout).toMatch(
       /^\nseed 288 failed after [\d.]+ simulated seconds\nI4 is broken: a crash never loses a write that was acknowledged as durable; .*\n/,
     )
-    expect(stdout).toContain('\nreplay: npm run sim -- replay 288 ')
+    expect(stdout).toContain('\nkind: final data is lost, revived or miscounted\nreplay: npm run sim -- replay 288 ')
     expect(stdout).toMatch(/small\.test\.ts: shrank \d+ steps to \d, in \d+ runs/)
     expect(stdout).toMatch(/^failed seeds: 288$/m)
     expect(readFileSync(small, 'utf8')).toContain("kind: 'lyingSync'")
     expect(readFileSync(report, 'utf8')).toMatch(/^<!doctype html>/i)
     const asJson = await run([...FAILING, '--json'])
-    expect(JSON.parse(asJson.stdout)).toMatchObject({ failures: [{ seed: 288, id: 'I4' }] })
+    expect(JSON.parse(asJson.stdout)).toMatchObject({ failures: [{ seed: 288, id: 'I4', kind: 'data' }] })
   })
 })
 

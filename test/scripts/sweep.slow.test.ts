@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { judgeCounted } from '../../scripts/sweep/rates.ts'
 import { SavedResults } from '../../scripts/sweep/saved-results.ts'
 import { isRecipe, seedsOf, TARGETS } from '../../scripts/sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults } from '../../scripts/sweep/verdict.ts'
@@ -59,6 +60,24 @@ it('reports an exemption that too many runs need', async () => {
   tally.add({ ...report, counts: { 'exempt: deletedCountStays': 1 } })
   expect(grownExemptions(tally)).toEqual(['1 runs needed the exemption deletedCountStays, and the limit is 0'])
 })
+
+function limitOf(check: string, ran: number): { readonly expectedRuns: number; readonly runsMax: number } {
+  return judgeCounted('full', { ran, counted: () => [] }).find((one) => one.check === check) ?? expect.unreachable()
+}
+
+it('allows a rare counted finding in a few runs of a release, but not in 1 % of the runs of CI', () => {
+  expect(limitOf('I17', 4_000).runsMax).toBeGreaterThan(3)
+  expect(limitOf('I17', 350).runsMax).toBeLessThan(3.5)
+})
+
+it.each([350, 4_000, 100_000])(
+  'limits a frequent counted finding to less than 2.5 times its rate in %i runs',
+  (ran) => {
+    const { expectedRuns, runsMax } = limitOf('I3 wait', ran)
+    expect(runsMax).toBeGreaterThan(1.25 * expectedRuns)
+    expect(runsMax).toBeLessThan(2.5 * expectedRuns)
+  },
+)
 
 it('resumes with the saved seeds that have passed, and repeats one that has failed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-sweep-'))

@@ -7,6 +7,7 @@ import { ReadyNodes } from '../../sim/checkers/members/ready-nodes.ts'
 import { VoterLists } from '../../sim/checkers/members/voter-lists.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { Idle } from '../../sim/checkers/traffic/idle.ts'
+import { endRun } from '../../sim/history/violation.ts'
 import type { Step } from '../../sim/plan/plan.ts'
 import { Simulation } from '../../sim/run/simulation.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
@@ -58,7 +59,7 @@ describe('I14: an idle node that lists its links after an envelope', () => {
 
   function list({ isMesh }: { readonly isMesh: boolean }): void {
     const envelopeMs = runToEnd(new Simulation(plan, { checkers: [] })) - 1
-    const scene = new Simulation(plan, { checkers: [(scene) => new Idle(scene)] })
+    const scene = new Simulation(plan, { checkers: [(scene) => new Idle(scene)], counted: endRun })
     const node = scene.node('n1')
     const send = vi.fn((kind: string) => {
       const effect = { kind: 'send', to: ['n2'], message: { body: { kind } } } as unknown as Effect

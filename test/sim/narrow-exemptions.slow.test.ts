@@ -3,7 +3,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
-import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
@@ -13,6 +12,7 @@ import { Bounds } from '../../sim/checkers/traffic/bounds.ts'
 import { Progress } from '../../sim/checkers/traffic/progress.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
+import { endRun } from '../../sim/history/violation.ts'
 import { mayRefuseKey } from '../../sim/oracle/clock-refusals.ts'
 import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
 import { fastNodesOf } from '../../sim/oracle/line-delays.ts'
@@ -38,7 +38,7 @@ function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
 
 /** Runs a plan that must pass, with a seed that includes the long idle phase. */
 function needs(exemption: Exemption, plan: Pick<Plan, 'nodes' | 'lengthMs' | 'steps'>): boolean {
-  const { violation, counts } = runPlan(planWith({ seed: 3, clients: 0, ...plan }))
+  const { violation, counts } = runPlan(planWith({ seed: 3, clients: 0, ...plan }), { counted: endRun })
   expect(violation?.message).toBeUndefined()
   return counts[counterOf(exemption)] === 1
 }
@@ -142,32 +142,6 @@ describe('I9: a write below a version that was too far ahead for its node', () =
   it.each(['followed', 'crashed'] as const)('is not excused once the node has %s', (meanwhile) => {
     expect(() => write(meanwhile)).toThrow(/and then wrote/)
   })
-})
-
-describe('I10: the repeat of an event from before the cursor', () => {
-  function repeat({ isEarly = true, isCovered = false, connections = [2] }): Readonly<Record<string, number>> {
-    const scene = sceneAt(MET_MS)
-    const checker = new Watches(scene)
-    const entry = writeOf(scene, 'n2')
-    const events = { client: 'c1', watch: 1, node: 'n1', prefix: '', entries: [entry], ready: false, reset: false }
-    const latestWrites = isCovered ? [[entry.origin, entry.time] as const] : []
-    vi.spyOn(scene.ledger.shortages, 'excuses').mockReturnValue(isEarly)
-    checker.watched({ ...events, connection: 1, isResumed: false })
-    checker.cursorReceived('c1', { latestWrites, restHash: undefined, at: entry.time })
-    for (const connection of connections) checker.watched({ ...events, connection, isResumed: true })
-    return scene.ledger.exemptions.counts()
-  }
-
-  it('counts as an exemption if the event was early, and the watch has resumed', () => {
-    expect(repeat({})).toEqual({ [counterOf('eventBeyondCursor')]: 1 })
-  })
-
-  it.each([{ isEarly: false }, { isCovered: true }, { connections: [1] }, { connections: [2, 2] }])(
-    'is not excused with %j',
-    (facts) => {
-      expect(() => repeat(facts)).toThrow(/c1 received/)
-    },
-  )
 })
 
 it.each([

@@ -37,7 +37,12 @@ it('fails with the finding that remains at the deadline', () => {
 it('summarizes the runs that had to wait', () => {
   const tally = new SoakTally()
   for (const waitMs of [3_000, 0, 1_000])
-    tally.add({ seed: 1, traceHash: '0', counts: countsAfter(waitMs) } as SeedReport)
+    tally.add({
+      seed: 1,
+      traceHash: '0',
+      counted: [] as SeedReport['counted'],
+      counts: countsAfter(waitMs),
+    } as SeedReport)
   expect(tally.waitLines()).toEqual([
     'ms until all is tidy: mean 2000, longest 3000, in the 2 of 3 runs that had to wait',
   ])

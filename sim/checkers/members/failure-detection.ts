@@ -75,13 +75,13 @@ export class FailureDetection extends SceneChecker implements Checker {
     for (const { name, status, statusChangedMs } of replica.members.values()) {
       if (status !== 'dead' || statusChangedMs !== now.monoMs) continue
       if (this.#isOnSameSide(node, name))
-        throw this.broken(`${node.name} considers ${name} dead, although no fault has come between them`)
+        this.count('I11 verdicts', `${node.name} considers ${name} dead, although no fault has come between them`)
       if (!hasOwnVerdict || this.nodeOf(name)?.host === undefined) continue
       const ms = Math.max(this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS), this.#undisturbedLinkMs(node, name))
       if (this.isExempt('deathAfterDisturbance', ms <= AFTER_DISTURBANCE_MS)) continue
       const pausedMs = Math.round(this.nodeOf(name)?.pausedMs ?? 0)
       const pause = pausedMs > 0 ? `, apart from the last ${pausedMs} ms, in which ${name} was paused` : ''
-      throw this.broken(`${node.name} declares ${name} dead, but both ran undisturbed for ${ms} ms${pause}`)
+      this.count('I11 verdicts', `${node.name} declares ${name} dead, but both ran undisturbed for ${ms} ms${pause}`)
     }
   }
 
@@ -104,13 +104,14 @@ export class FailureDetection extends SceneChecker implements Checker {
       for (const { name, status } of replica.members.values()) {
         const ms = this.#undisturbedMs(node, name)
         if (ms > BACK_WITHIN_MS && status !== 'alive')
-          throw this.broken(
+          this.count(
+            'I11 verdicts',
             `${name} and ${node.name} ran undisturbed for ${ms} ms, but ${name} is ${status} to ${node.name}`,
           )
         const downMs = this.#isDown(name) ? Math.min(this.#msInState(name), this.#msInState(node.name)) : 0
         const unnoticedMs = Math.min(downMs, this.#noteMember(node, name))
         if (unnoticedMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
-          throw this.broken(`${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
+          this.count('I11 verdicts', `${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
       }
     }
   }
@@ -118,7 +119,7 @@ export class FailureDetection extends SceneChecker implements Checker {
   #checkSlowDials(): void {
     for (const { from, to, reason } of this.scene.network.abandonedDials.splice(0))
       if (from !== STRANGER && !DIAL_IS_NEEDLESS.includes(reason))
-        throw this.broken(`${from} gave up a dial of ${to} that made progress: ${reason}`)
+        this.count('I11 verdicts', `${from} gave up a dial of ${to} that made progress: ${reason}`)
   }
 
   *#workingLinks(): Iterable<readonly [pair: string, sinceMs: number]> {

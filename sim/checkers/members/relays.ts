@@ -78,6 +78,7 @@ export class Relays extends SceneChecker implements Checker {
     // I45 judges whether a node may refuse the write.
     if (failure !== undefined) return
     const lacking = nodes.find((node) => node.host?.reads.get(key) === undefined)
-    if (lacking !== undefined) throw this.broken(`a write of ${name} has not reached ${lacking.name} in ${withinMs} ms`)
+    if (lacking !== undefined)
+      this.count('I47 spread', `a write of ${name} has not reached ${lacking.name} in ${withinMs} ms`)
   }
 }

@@ -112,7 +112,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     if (waitedMs <= CALL_MS_MAX) return
     if (this.isExempt('waitForFirstVoters', nowMs - this.#namedMs <= CALL_MS_MAX)) return
     if (this.isExempt('agreedCallAfterCrash', this.#followsCrash(nowMs - CALL_MS_MAX, CALL_MS_AFTER_CRASH))) return
-    throw this.broken(`an agreed call at ${node.name} has waited for ${waitedMs} ms`)
+    this.count('I36 waits', `an agreed call at ${node.name} has waited for ${waitedMs} ms`)
   }
 
   #checkFreeLease(): void {
@@ -123,7 +123,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     const waitMsMax = FREE_SHARE_MAX * this.#leaseMs
     if (waitedMs <= waitMsMax || this.#followsCrash(nowMs, LEASE_SHARE_AFTER_CRASH * this.#leaseMs)) return
     if (this.isExempt('waitForFirstVoters', nowMs - this.#namedMs <= waitMsMax)) return
-    throw this.broken(`candidates have waited for ${waitedMs} ms while no node held the lease`)
+    this.count('I36 waits', `candidates have waited for ${waitedMs} ms while no node held the lease`)
   }
 
   #isRemoved({ name }: SimNode): boolean {

@@ -29,6 +29,7 @@ import { remainingMarker } from './swept-markers.ts'
 const UPKEEP_DONE_MS = 18_000
 /** The maximum difference between the expiry times of one value's entries. */
 const APART_MS_MAX = 2
+const MARKERS_GONE = 'markers are removed'
 
 export class MergedValues extends SceneChecker implements Checker {
   readonly id = 'I30'
@@ -105,7 +106,12 @@ export class MergedValues extends SceneChecker implements Checker {
   isUndecided(): boolean {
     const findings = this.#markedKeys.map((key) => remainingMarker(this.scene, key))
     this.#markedKeys = this.#markedKeys.filter((_, at) => findings[at] !== undefined)
-    return this.mustAwait('markers are removed', findings.find(Boolean))
+    const finding = findings.find(Boolean)
+    const { ledger, world } = this.scene
+    if (finding === undefined || !ledger.waits.isOverdue(MARKERS_GONE, world.nowMs))
+      return this.mustAwait(MARKERS_GONE, finding)
+    this.count('I30 markers', finding)
+    return false
   }
 
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {

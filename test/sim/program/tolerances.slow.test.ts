@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FailureDetection } from '../../../sim/checkers/members/failure-detection.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
+import { endRun } from '../../../sim/history/violation.ts'
 import { killNode, type SimulatedCluster } from '../../../sim/index.ts'
 import { Network } from '../../../sim/network/network.ts'
 import { WipedVoters } from '../../../sim/oracle/wiped-voters.ts'
@@ -17,7 +18,7 @@ afterEach(() => vi.restoreAllMocks())
 it('does not excuse a false death by a saturated line in a plan', () => {
   vi.spyOn(Network.prototype, 'isSaturated', 'get').mockReturnValue(true)
   const plan = planWith({ seed: 1, nodes: 2, lengthMs: 60_000, steps: [] })
-  const simulation = new Simulation(plan, { checkers: [(scene) => new FailureDetection(scene)] })
+  const simulation = new Simulation(plan, { checkers: [(scene) => new FailureDetection(scene)], counted: endRun })
   const { world, network } = simulation
   // The checker does not know of this fault.
   world.schedule(20_000, () => network.disturb({ between: () => true, hold: true }))

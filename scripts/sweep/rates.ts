@@ -1,0 +1,68 @@
+/** How often the counted checks of `sim/history/checks.ts` have a finding today, and when a sweep has too many. */
+
+import { CHECKS } from '../../sim/history/checks.ts'
+import type { SoakTally } from '../../sim/soak/soak-tally.ts'
+
+/** The runs of `brisk` are judged separately, because their share differs between CI and a release. */
+export type Group = 'full' | 'brisk'
+
+/**
+ * The share of runs with a finding, plus the error of its measurement. Measure it again when the scenarios change, but
+ * never to pass a slower product.
+ */
+const RATES: Readonly<Record<string, Readonly<Record<Group, number>>>> = {
+  'I3 wait': { full: 0.062, brisk: 0.105 },
+  'I3 wait of the core': { full: 0.045, brisk: 0.157 },
+  'I12 wait': { full: 0.095, brisk: 0.046 },
+  'I14 bytes': { full: 0.057, brisk: 0.057 },
+  'I14 messages': { full: 0.019, brisk: 0.067 },
+  'I29 wait for reads': { full: 0.065, brisk: 0.014 },
+  'I29 wait for a lease': { full: 0.005, brisk: 0.034 },
+  'I30 wait': { full: 0.007, brisk: 0.014 },
+  'I45 wait for members': { full: 0.002, brisk: 0.014 },
+  'I45 wait for staleness': { full: 0.002, brisk: 0.014 },
+  'I45 wait for a stop': { full: 0.009, brisk: 0.014 },
+  'I45 wait for a restart': { full: 0.026, brisk: 0.034 },
+  'I47 wait': { full: 0.002, brisk: 0.014 },
+  'I10 repeats': { full: 0.003, brisk: 0.003 },
+  'I34 delay': { full: 0.005, brisk: 0.003 },
+  'I52 repeats': { full: 0.002, brisk: 0.002 },
+}
+
+/** Applies to the other checks. A release has at most about one finding of each. */
+const RARE_RATE = 0.0003
+/** The rates are estimates, and the mix of scenarios varies with the size of a sweep. */
+const HEADROOM = 1.25
+/** The chance that a sweep of an unchanged product exceeds the limit of one check. */
+const FALSE_ALARM_CHANCE = 0.0002
+
+export interface Judged {
+  readonly check: string
+  readonly runs: number
+  readonly expectedRuns: number
+  readonly runsMax: number
+}
+
+/** Compares every counted check with its limit for this many runs. */
+export function judgeCounted(group: Group, tally: Pick<SoakTally, 'ran' | 'counted'>): Judged[] {
+  const found = new Map(tally.counted().map(({ check, runs }) => [check, runs]))
+  const checks = Object.keys(CHECKS).filter((check) => CHECKS[check]?.kind === 'counted')
+  return checks.map((check) => {
+    const expectedRuns = tally.ran * (RATES[check]?.[group] ?? RARE_RATE)
+    return { check, runs: found.get(check) ?? 0, expectedRuns, runsMax: poissonLimit(HEADROOM * expectedRuns) }
+  })
+}
+
+/** The smallest count that independent events with this mean exceed only with `FALSE_ALARM_CHANCE`. */
+function poissonLimit(mean: number): number {
+  let count = 0
+  // The chance of a single count would underflow for a large mean.
+  let logChance = -mean
+  let chanceUpToCount = Math.exp(logChance)
+  while (chanceUpToCount < 1 - FALSE_ALARM_CHANCE) {
+    count++
+    logChance += Math.log(mean / count)
+    chanceUpToCount += Math.exp(logChance)
+  }
+  return count
+}
