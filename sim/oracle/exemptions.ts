@@ -14,11 +14,7 @@ const TEXTS = {
   touchOfLaggingMember:
     'a value expires despite a touch, because a node above its backlog budget collected it before the touch arrived',
   appliedAheadOfCommit: 'a node at its memory limit applies a transferred change before its version vector covers it',
-  garbageAwaitsConfirmation:
-    'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
-  garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
-  garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
-  garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
+  garbageBehindWrongClock: 'a cache refuses a write, because tombstones from a clock that is far ahead fill it',
   floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock has put its time ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
