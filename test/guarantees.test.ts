@@ -91,11 +91,19 @@ describe('the tables of kinds', () => {
   })
 })
 
-describe('the table of exemptions', () => {
-  it('lists each exemption of the simulator once', () => {
-    const rows = INVARIANTS.table('| place in the manual | exemptions |')
-    const listed = rows.flatMap(([, exemptions = '']) => named(exemptions, /`(\w+)`/g))
+describe('the tables of exemptions', () => {
+  const ofData = INVARIANTS.table('| exemptions | granted only if | manual | prevention | test |')
+
+  it('list each exemption of the simulator once', () => {
+    const others = INVARIANTS.table('| place in the manual | exemptions |')
+    const cells = [...ofData.map(([exemptions = '']) => exemptions), ...others.map(([, exemptions = '']) => exemptions)]
+    const listed = cells.flatMap((cell) => named(cell, /`(\w+)`/g))
     expect(listed.toSorted()).toEqual(Object.keys(EXEMPTIONS).toSorted())
+  })
+
+  it('name only tests of final data that exist', () => {
+    const paths = ofData.flatMap(([, , , , test = '']) => named(test, /`(test\/.+?)`/g))
+    expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([])
   })
 })
 

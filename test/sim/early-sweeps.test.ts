@@ -100,10 +100,11 @@ describe('an early collection by a node that lacks the touch of an ended run', (
   const SESSION = liveEntry('session', 5, TOUCH.origin, new Uint8Array(), 0, 2)
   const ENDED_AT = 20
 
-  function mayLoseTouch({ isOnSuccessor = true, isForgotten = false }): boolean {
+  function mayLoseTouch({ isOnSuccessor = true, isForgotten = false, hasLostDisk = true }): boolean {
     const { replica } = ReplicaBench.ready('a')
     replica.coverage.noteWrite(SESSION.origin, SESSION.time)
     const floors = new FloorsRaised()
+    if (hasLostDisk) floors.setBack('b')
     const successor = isForgotten ? 'c' : 'b'
     floors.logged('a', { kind: 'member', origin: TOUCH.origin, address: '' }, replica)
     floors.logged('a', { kind: 'write', origin: SESSION.origin, upTo: SESSION.time, entries: [] }, replica)
@@ -121,5 +122,9 @@ describe('an early collection by a node that lacks the touch of an ended run', (
 
   it('may lose the touch if no member has it', () => {
     expect(mayLoseTouch({ isOnSuccessor: false })).toBe(true)
+  })
+
+  it('must not lose it, whatever the logs show, if its author has only restarted', () => {
+    expect(mayLoseTouch({ isOnSuccessor: false, hasLostDisk: false })).toBe(false)
   })
 })

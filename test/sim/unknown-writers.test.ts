@@ -6,6 +6,7 @@ import { FloorsRaised } from '../../sim/oracle/floors-raised.ts'
 import { Ledger } from '../../sim/oracle/ledger.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import type { Input } from '../../src/core/protocol/step.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 
 const FIRST_RUN = 'b/1/0/aaaaaaaaaa'
@@ -15,7 +16,7 @@ const OVERWRITTEN = liveEntry('k', 5, DELETER, new Uint8Array(1))
 const SURVIVOR = liveEntry('k', 10, SECOND_RUN, new Uint8Array(1))
 const DELETION = tombstone('k', 20, DELETER)
 
-type Setback = 'nothing' | 'lost disk' | 'clock reset' | 'forgotten'
+type Setback = 'nothing' | 'lost disk' | 'clock reset' | 'forgotten' | 'forgotten for no reason'
 
 function writeOf(entry: Entry): LogRecord {
   return { kind: 'write', origin: entry.origin, upTo: entry.time, entries: [entry] }
@@ -33,7 +34,8 @@ function ledgerAfter(setback: Setback): Ledger {
   log('a', { kind: 'member', origin: FIRST_RUN, address: '' })
   if (setback === 'lost disk') ledger.diskReplaced('b', { logged: [], durable: 0 })
   if (setback === 'clock reset') log('b', { kind: 'clock', to: 0 })
-  if (setback === 'forgotten') log('a', { kind: 'forgottenRuns', runs: [FIRST_RUN] })
+  if (setback === 'forgotten') ledger.stepped({ name: 'a' } as SimNode, { kind: 'forget', name: 'b' } as Input, [], 0)
+  if (setback.startsWith('forgotten')) log('a', { kind: 'forgottenRuns', runs: [FIRST_RUN] })
   log('b', { kind: 'origin', origin: SECOND_RUN })
   log('b', writeOf(SURVIVOR))
   log('a', writeOf(OVERWRITTEN))
@@ -50,6 +52,10 @@ describe('the write of a run that the collecting node has not met', () => {
 
   it('must not survive after an ordinary restart', () => {
     expect(ledgerAfter('nothing').isCornerCase('k', SURVIVOR)).toBe(false)
+  })
+
+  it('must not survive if a node has forgotten a member without a command or a timeout', () => {
+    expect(ledgerAfter('forgotten for no reason').isCornerCase('k', SURVIVOR)).toBe(false)
   })
 
   it('does not excuse the return of an older value', () => {

@@ -1,0 +1,116 @@
+/**
+ * The circumstances in which the manual admits a loss of final data. They come from the plan, and from what the
+ * simulator, operators and clients have done. Nothing here depends on what a node has concluded from that, so a wrong
+ * rule of the product cannot excuse its own loss.
+ */
+
+import type { Entry, Version } from '../../src/core/model/entry.ts'
+import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
+import { nameOf } from '../../src/core/model/origin.ts'
+import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import type { Input } from '../../src/core/protocol/step.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { Fault } from '../faults/index.ts'
+import type { Plan } from '../plan/plan.ts'
+import { SIM_EPOCH_MS } from '../time/world.ts'
+import { isCached } from './cache-usage.ts'
+import { faultsOf, isActiveBetween } from './planned-faults.ts'
+import { versionKey } from './wiped-writes.ts'
+
+/** These faults delay no write between nodes. */
+const HARMLESS: ReadonlySet<string> = new Set(['sync', 'tokens', 'clientReset', 'stranger', 'duplicate'])
+/** These separate nodes in both directions at once. Any other fault can delay the writes of one direction. */
+const TWO_WAY: ReadonlySet<string> = new Set(['partition', 'crash', 'powerLoss', 'rollingRestart', 'join', 'remove'])
+/** Clocks that differ by more than this have the effect of a delay in one direction. */
+const CLOCK_SPREAD_MS_MAX = 2_000
+/** Nodes have found each other again this long after a fault, or after the start of the run. */
+const RECOVERY_MS = 10_000
+/** Without faults, a write reaches all nodes within this time. It includes the error of its timestamp. */
+const SPREAD_MS = 3_000
+
+/** What the simulator knows beyond the plan. */
+interface Setting {
+  readonly plan: Plan
+  wasWrongClockBelieved(): boolean
+  hasProgramCausedFault(): boolean
+}
+
+export class Circumstances {
+  #setting: Setting | undefined
+  #faults: readonly Fault[] = []
+  /** The nodes that have left, that an operator has forgotten, or that have shut down without a disk. */
+  readonly #dismissed = new Set<string>()
+  /** The nodes that have lost durable records, or whose clock an operator has set back. */
+  readonly #setBack = new Set<string>()
+  /** The writes that a crash has removed from the log of their author. */
+  readonly #unsynced = new Set<string>()
+
+  follow(setting: Setting): void {
+    this.#setting = setting
+    this.#faults = faultsOf(setting.plan).filter(({ kind }) => !HARMLESS.has(kind))
+  }
+
+  stepped(node: SimNode, input: Input): void {
+    if (input.kind === 'forget') this.#dismissed.add(input.name)
+    if (input.kind === 'leave' || (input.kind === 'shutdown' && node.isDiskless)) this.#dismissed.add(node.name)
+  }
+
+  setBack(node: string): void {
+    this.#setBack.add(node)
+  }
+
+  lostInCrash(node: string, records: readonly LogRecord[]): void {
+    for (const record of records)
+      if (record.kind === 'write' && nameOf(record.origin) === node)
+        for (const entry of record.entries) this.#unsynced.add(versionKey(entry))
+  }
+
+  /** Whether the nodes that have met this member may stop waiting for it. `absences.ts` judges a timeout. */
+  mayBeForgotten(name: string): boolean {
+    if (this.#dismissed.has(name) || this.#setBack.has(name)) return true
+    const hasTwin = this.#faults.some((fault) => fault.kind === 'twin' && fault.node === name)
+    return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.#setting?.wasWrongClockBelieved() === true
+  }
+
+  /**
+   * Whether a node with memory to spare may lose this write by collecting garbage early. Two-way partitions, crashes
+   * and restarts alone never allow that, however long they last.
+   */
+  mayDefeatSparing(write: Version): boolean {
+    const hasAuthorLostIt = this.#unsynced.has(versionKey(write)) || this.mayBeForgotten(nameOf(write.origin))
+    return hasAuthorLostIt || this.#mayLagOneWay(trueMsOf(write) + SPREAD_MS)
+  }
+
+  isCached(entry: Entry): boolean {
+    return isCached(this.#setting?.plan.memory?.evictPrefixes ?? [], entry)
+  }
+
+  /** Whether every node has stored this write before any absence, and no node has joined or lost its disk. */
+  isOnAllNodes(write: Version): boolean {
+    const writtenMs = trueMsOf(write)
+    const hinders = (fault: Fault): boolean =>
+      fault.kind === 'join' || isActiveBetween(fault, writtenMs - RECOVERY_MS, writtenMs + SPREAD_MS)
+    return writtenMs > SPREAD_MS && this.#setBack.size === 0 && !this.#faults.some(hinders)
+  }
+
+  /** The faults of a program are in no plan, so each of them counts. */
+  #mayLagOneWay(untilMs: number): boolean {
+    if (this.#setting === undefined) return false
+    const { clocksMs = [], memory, sites = [], older } = this.#setting.plan
+    const hasSlowLine = sites.some(({ bytesPerSecond }) => bytesPerSecond !== undefined)
+    const doClocksDiffer = Math.max(0, ...clocksMs) - Math.min(0, ...clocksMs) > CLOCK_SPREAD_MS_MAX
+    // A node at its ceiling keeps sending, but drops what it receives.
+    const mayRefuse = memory?.ceilingBytes !== undefined
+    if (hasSlowLine || doClocksDiffer || mayRefuse || older !== undefined) return true
+    return this.#setting.hasProgramCausedFault() || this.#faults.some((one) => one.atMs <= untilMs && !isTwoWay(one))
+  }
+}
+
+function isTwoWay(fault: Fault): boolean {
+  return TWO_WAY.has(fault.kind) && !('bridge' in fault && fault.bridge !== undefined)
+}
+
+/** The simulated time of a write, if no clock was wrong. */
+function trueMsOf({ time }: Version): number {
+  return unixMsFromHlc(time) - SIM_EPOCH_MS
+}
