@@ -21,6 +21,8 @@ import { versionKey } from './wiped-writes.ts'
 const HARMLESS: ReadonlySet<string> = new Set(['sync', 'tokens', 'clientReset', 'stranger', 'duplicate'])
 /** These separate nodes in both directions at once. Any other fault can delay the writes of one direction. */
 const TWO_WAY: ReadonlySet<string> = new Set(['partition', 'crash', 'powerLoss', 'rollingRestart', 'join', 'remove'])
+/** These faults make a clock wrong, and so does a restart with a `bootClock`. */
+const CLOCK_FAULTS: ReadonlySet<string> = new Set(['skew', 'clockJump', 'drift', 'frozenClock', 'resetClock'])
 /** Clocks that differ by more than this have the effect of a delay in one direction. */
 const CLOCK_SPREAD_MS_MAX = 2_000
 /** Nodes have found each other again this long after a fault, or after the start of the run. */
@@ -69,7 +71,7 @@ export class Circumstances {
   mayBeForgotten(name: string): boolean {
     if (this.#dismissed.has(name) || this.#setBack.has(name)) return true
     const hasTwin = this.#faults.some((fault) => fault.kind === 'twin' && fault.node === name)
-    return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.#setting?.wasWrongClockBelieved() === true
+    return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.#wasWrongClockBelieved()
   }
 
   /**
@@ -93,17 +95,31 @@ export class Circumstances {
     return writtenMs > SPREAD_MS && this.#setBack.size === 0 && !this.#faults.some(hinders)
   }
 
+  /** The small offsets that most plans give their clocks do not count. */
+  #wasWrongClockBelieved(): boolean {
+    const setting = this.#setting
+    if (setting?.wasWrongClockBelieved() !== true) return false
+    return doClocksDiffer(setting.plan) || this.#faults.some(disturbsClock) || setting.hasProgramCausedFault()
+  }
+
   /** The faults of a program are in no plan, so each of them counts. */
   #mayLagOneWay(untilMs: number): boolean {
     if (this.#setting === undefined) return false
-    const { clocksMs = [], memory, sites = [], older } = this.#setting.plan
+    const { memory, sites = [], older } = this.#setting.plan
     const hasSlowLine = sites.some(({ bytesPerSecond }) => bytesPerSecond !== undefined)
-    const doClocksDiffer = Math.max(0, ...clocksMs) - Math.min(0, ...clocksMs) > CLOCK_SPREAD_MS_MAX
     // A node at its ceiling keeps sending, but drops what it receives.
     const mayRefuse = memory?.ceilingBytes !== undefined
-    if (hasSlowLine || doClocksDiffer || mayRefuse || older !== undefined) return true
+    if (hasSlowLine || doClocksDiffer(this.#setting.plan) || mayRefuse || older !== undefined) return true
     return this.#setting.hasProgramCausedFault() || this.#faults.some((one) => one.atMs <= untilMs && !isTwoWay(one))
   }
+}
+
+function doClocksDiffer({ clocksMs = [] }: Plan): boolean {
+  return Math.max(0, ...clocksMs) - Math.min(0, ...clocksMs) > CLOCK_SPREAD_MS_MAX
+}
+
+function disturbsClock(fault: Fault): boolean {
+  return CLOCK_FAULTS.has(fault.kind) || ('bootClock' in fault && fault.bootClock !== undefined)
 }
 
 function isTwoWay(fault: Fault): boolean {

@@ -5,6 +5,7 @@ import type { SimNode } from '../../sim/cluster/sim-node.ts'
 import { Circumstances } from '../../sim/oracle/circumstances.ts'
 import { Ledger } from '../../sim/oracle/ledger.ts'
 import type { Plan, Step } from '../../sim/plan/plan.ts'
+import { Simulation } from '../../sim/run/simulation.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 import { SIM_EPOCH_MS } from '../../sim/time/world.ts'
 import { collectionUpTo } from '../../src/core/model/collection.ts'
@@ -34,6 +35,19 @@ it.each<[boolean, string, Partial<Plan>]>([
   [true, 'a slow line', { sites: [{ nodes: ['n2'], bytesPerSecond: 4_000 }] }],
 ])('sparing may fail (%s) after %s', (mayFail, _, plan) => {
   expect(follow(new Circumstances(), plan).mayDefeatSparing(FAR_WRITE)).toBe(mayFail)
+})
+
+it.each<[boolean, string, Partial<Plan>]>([
+  [false, 'small offsets', { clocksMs: [0.01, 300, -200] }],
+  [true, 'large offsets', { clocksMs: [0, 1_500, -1_500] }],
+  [true, 'a fault', { steps: [{ kind: 'skew', atMs: 0, forMs: 9_000, node: 'n2', offMs: 900, isBelieved: true }] }],
+])('a member may be forgotten (%s) if the nodes have believed clocks with %s', (mayBeForgotten, _, plan) => {
+  const scene = new Simulation(planWith({ seed: 1, nodes: 3, clients: 0, lengthMs: 60_000, steps: [], ...plan }))
+  scene.course().next()
+  scene.world.run(1_000)
+  expect(scene.ledger.exemptions.wasWrongClockBelieved()).toBe(true)
+  expect(scene.ledger.circumstances.mayBeForgotten('n2')).toBe(mayBeForgotten)
+  expect(scene.ledger.circumstances.mayDefeatSparing(FAR_WRITE)).toBe(mayBeForgotten)
 })
 
 describe('the write of a cut-off member whose tombstone was collected early', () => {
