@@ -44,15 +44,21 @@ const withoutRecipes = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
 const fullRuns = new SoakTally()
 const briskRuns = new SoakTally()
+const recipeRuns = new SoakTally()
 const failures: string[] = []
 /** Counted check → its first finding, and the command that replays it. */
 const examples = new Map<string, string>()
+
+function groupOf(target: Target): SoakTally {
+  if (isRecipe(target)) return recipeRuns
+  return target.scenario === brisk.name ? briskRuns : fullRuns
+}
 
 async function sweep(target: Target): Promise<void> {
   const { scenario, shortMemory } = target
   const flag = (scenario === undefined ? '' : ` --scenario ${scenario}`) + (shortMemory ? ' --short-memory' : '')
   const replayOf = (seed: number): string => `npm run sim -- replay ${seed}${flag}`
-  const isBrisk = scenario === brisk.name
+  const group = groupOf(target)
   const tally = new SoakTally()
   const results = argv.results === undefined ? undefined : new SavedResults(argv.results, target, build)
   const startedMs = performance.now()
@@ -62,10 +68,8 @@ async function sweep(target: Target): Promise<void> {
     tally.add(one)
     total.add(one)
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
-    if (isRecipe(target)) return true
-    withoutRecipes.add(one)
-    if (isBrisk) briskRuns.add(one)
-    else fullRuns.add(one)
+    group.add(one)
+    if (!isRecipe(target)) withoutRecipes.add(one)
     return true
   }
   const seeds = seedsOf(target, argv)
@@ -83,10 +87,10 @@ async function sweep(target: Target): Promise<void> {
   say(
     `${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; mean of all runs: ${means.join(', ')}`,
   )
-  for (const { seed, violation } of tally.failed) {
+  for (const { seed, violation, counted } of tally.failed) {
     if (violation === undefined) continue
     failures.push(
-      `${violation.id} is broken: ${violation.finding}\n  kind: ${KIND_TEXTS[kindOf(violation)]}\n  ${replayOf(seed)}`,
+      `${violation.id} is broken: ${violation.finding}\n  kind: ${KIND_TEXTS[kindOf(violation, counted)]}\n  ${replayOf(seed)}`,
     )
   }
   for (const { check, finding, seed } of tally.counted())
@@ -115,6 +119,7 @@ say('\nClean-up and recovery after the last fault:')
 for (const line of total.waitLines()) say(`  ${line}`)
 judgeRates('full', fullRuns)
 judgeRates('brisk', briskRuns)
+judgeRates('recipe', recipeRuns)
 say('\nAn example of each counted finding:')
 for (const [check, example] of examples) say(`${check}: ${example}`)
 say(`\n${total.ran} runs from seed ${argv.from}, trace ${total.trace}`)

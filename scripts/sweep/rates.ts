@@ -3,14 +3,14 @@
 import { CHECKS } from '../../sim/history/checks.ts'
 import type { SoakTally } from '../../sim/soak/soak-tally.ts'
 
-/** The runs of `brisk` are judged separately, because their share differs between CI and a release. */
-export type Group = 'full' | 'brisk'
+/** The runs of `brisk` and of the recipes are judged separately, because their shares differ between CI and a release. */
+export type Group = 'full' | 'brisk' | 'recipe'
 
 /**
  * The share of runs with a finding, plus the error of its measurement. Measure it again when the scenarios change, but
  * never to pass a slower product.
  */
-const RATES: Readonly<Record<string, Readonly<Record<Group, number>>>> = {
+const RATES: Readonly<Record<string, Readonly<Partial<Record<Group, number>>>>> = {
   'I3 wait': { full: 0.062, brisk: 0.105 },
   'I3 wait of the core': { full: 0.045, brisk: 0.157 },
   'I12 wait': { full: 0.095, brisk: 0.046 },
@@ -24,9 +24,6 @@ const RATES: Readonly<Record<string, Readonly<Record<Group, number>>>> = {
   'I45 wait for a stop': { full: 0.009, brisk: 0.014 },
   'I45 wait for a restart': { full: 0.026, brisk: 0.034 },
   'I47 wait': { full: 0.002, brisk: 0.014 },
-  'I10 repeats': { full: 0.003, brisk: 0.003 },
-  'I34 delay': { full: 0.005, brisk: 0.003 },
-  'I52 repeats': { full: 0.002, brisk: 0.002 },
 }
 
 /** Applies to the other checks. A release has at most about one finding of each. */
@@ -43,11 +40,12 @@ export interface Judged {
   readonly runsMax: number
 }
 
-/** Compares every counted check with its limit for this many runs. */
+/** Compares every counted check with its limit for this many runs. The recipes have no rates for waits and traffic. */
 export function judgeCounted(group: Group, tally: Pick<SoakTally, 'ran' | 'counted'>): Judged[] {
   const found = new Map(tally.counted().map(({ check, runs }) => [check, runs]))
-  const checks = Object.keys(CHECKS).filter((check) => CHECKS[check]?.kind === 'counted')
-  return checks.map((check) => {
+  const counted = Object.entries(CHECKS).filter(([, { kind }]) => kind === 'counted')
+  const judged = counted.filter(([, { measure }]) => group !== 'recipe' || measure === undefined)
+  return judged.map(([check]) => {
     const expectedRuns = tally.ran * (RATES[check]?.[group] ?? RARE_RATE)
     return { check, runs: found.get(check) ?? 0, expectedRuns, runsMax: poissonLimit(HEADROOM * expectedRuns) }
   })

@@ -3,6 +3,8 @@
  * kind differs from the rest. `src/INVARIANTS.md` explains the kinds, and `scripts/sweep/rates.ts` has the rates.
  */
 
+import type { Broken } from './violation.ts'
+
 /**
  * - `data` and `guarantee` fail the run.
  * - `counted` fails only the sweep, and only above a rate.
@@ -12,7 +14,7 @@ export type Kind = 'data' | 'guarantee' | 'counted'
 export const KIND_TEXTS: Readonly<Record<Kind, string>> = {
   data: 'final data is lost, revived or miscounted',
   guarantee: 'another guarantee or a bound is broken',
-  counted: 'internal or unpromised behaviour differs, which fails no run',
+  counted: 'internal or unpromised behaviour differs, which normally fails no run',
 }
 
 interface Row {
@@ -39,10 +41,7 @@ export type Noticed =
   | 'I11 verdicts'
   | 'I14'
   | 'I17'
-  | 'I18 collection'
   | 'I24'
-  | 'I30 markers'
-  | 'I34 delay'
   | 'I36 waits'
   | 'I47 spread'
   | 'I52 repeats'
@@ -76,7 +75,6 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   I16: GUARANTEE,
   I17: COUNTED,
   I18: NAMED_GUARANTEE,
-  'I18 collection': COUNTED,
   I19: GUARANTEE,
   I20: GUARANTEE,
   I21: DATA,
@@ -91,13 +89,11 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   'I29 wait for reads': measured('ms until agreed reads succeed', 1_000),
   'I29 wait for a lease': measured('ms until a lease is granted', 200),
   I30: NAMED_DATA,
-  'I30 markers': COUNTED,
   'I30 wait': measured('ms until markers are removed', 10_000),
   I31: NAMED_DATA,
   I32: NAMED_GUARANTEE,
   I33: NAMED_GUARANTEE,
   I34: GUARANTEE,
-  'I34 delay': COUNTED,
   I35: GUARANTEE,
   I36: GUARANTEE,
   'I36 waits': COUNTED,
@@ -129,14 +125,16 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   I55: DATA,
 }
 
-/** What a counted check has found in one run, as plain data that worker threads can post. */
+/** What a counted check has found in one run. */
 export interface CountedFinding {
+  /** The name of the check, such as `I11 verdicts`. */
   readonly check: string
   readonly finding: string
 }
 
 /** The kind of a finding that has ended a run. The failure of a scenario's own program counts as a broken guarantee. */
-export function kindOf({ id }: { readonly id: string }): Kind {
+export function kindOf({ id, finding }: Broken, counted: readonly CountedFinding[]): Kind {
+  if (counted.some((one) => one.finding === finding)) return 'counted'
   return CHECKS[id]?.kind ?? 'guarantee'
 }
 

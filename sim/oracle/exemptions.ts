@@ -14,7 +14,11 @@ const TEXTS = {
   touchOfLaggingMember:
     'a value expires despite a touch, because a node above its backlog budget collected it before the touch arrived',
   appliedAheadOfCommit: 'a node at its memory limit applies a transferred change before its version vector covers it',
-  garbageBehindWrongClock: 'a cache refuses a write, because tombstones from a clock that is far ahead fill it',
+  garbageAwaitsConfirmation:
+    'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
+  garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
+  garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
+  garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
   floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock has put its time ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
@@ -55,6 +59,7 @@ const TEXTS = {
     'a node is unaware of a write made under its name, because its disk was replaced or a duplicate node made the write',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
+  eventBeyondCursor: 'a resumed watch repeats an event, because a node short of memory had sent it ahead of the cursor',
   deleteOfAbsentCacheKey: 'a watch misses a late delete of a cached key that it already knows to be absent',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
   floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',

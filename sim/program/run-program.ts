@@ -99,12 +99,13 @@ export async function runProgram(
   return { result, error, clients, processes: log.processes, course: program.course }
 }
 
+/** In the run of a user's program, a counted finding is treated like any other finding of its invariant. */
 function judgingOf({ verdicts }: UserRun): RunWatch {
   if (verdicts === undefined) return { counted: endRun }
   return {
     checkers: verdicts.checkers,
     excuses: (violation) => verdicts.excuses(violation),
-    counted: (violation) => verdicts.counted(violation),
+    counted: endRun,
   }
 }
 

@@ -40,11 +40,6 @@ export class UserVerdicts {
     return true
   }
 
-  /** A counted finding stops a checker like any other, unless that checker must keep judging a guarantee. */
-  counted(violation: Violation): void {
-    if (!GUARANTEED.has(violation.id)) throw violation
-  }
-
   #excuseOf({ id }: Invariant): string | undefined {
     if (id === PROGRAM_ENDS.id || id === NODES_KEEP_RUNNING.id) return undefined
     if (!GUARANTEED.has(id)) return 'it is no guarantee for every program'

@@ -79,6 +79,12 @@ it.each([350, 4_000, 100_000])(
   },
 )
 
+it('judges what checkers report in runs of the recipes, but not their waits', () => {
+  const counted = ['I11 verdicts', 'I3 wait'].map((check) => ({ check, finding: '', seed: 1, runs: 5 }))
+  const excessive = judgeCounted('recipe', { ran: 20, counted: () => counted }).filter((one) => one.runs > one.runsMax)
+  expect(excessive.map(({ check }) => check)).toEqual(['I11 verdicts'])
+})
+
 it('resumes with the saved seeds that have passed, and repeats one that has failed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-sweep-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -1,34 +1,52 @@
 /** A counted finding is listed, and fails no run. */
 
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
+import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { simReplay, simRun } from '../../sim/command.ts'
 import type { SimArgs, SimOutput } from '../../sim/command-options.ts'
 import { unusualMeasures } from '../../sim/history/checks.ts'
-import { Violation } from '../../sim/history/violation.ts'
+import { run, simulate } from '../../sim/index.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
-import { UserVerdicts } from '../../sim/program/user-verdicts.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { Effects } from '../../src/core/state/effects.ts'
 import { replicaOf, sceneAt } from './running-scene.ts'
 
 afterEach(() => vi.restoreAllMocks())
 
-describe('nodes that send each heartbeat three times', () => {
-  /** The run of this seed has the long idle phase. */
-  const shape = { nodes: 3, seconds: 1, ops: SWARM_DEFAULTS.opsPerSecond, faults: ['none'] }
-  const args = { ...shape, from: 3, seeds: 1, jobs: 1, json: false, trace: false } as unknown as SimArgs
+/** The run of this seed has the long idle phase. */
+const shape = { nodes: 3, seconds: 1, ops: SWARM_DEFAULTS.opsPerSecond, faults: ['none'] }
+const args = { ...shape, from: 3, seeds: 1, jobs: 1, json: false, trace: false } as unknown as SimArgs
 
-  async function outputOf(command: (out: SimOutput) => Promise<boolean>): Promise<string> {
+async function outputOf(command: (out: SimOutput) => Promise<boolean>, passes = true): Promise<string> {
+  const lines: string[] = []
+  const line = async (text: string): Promise<void> => void lines.push(text)
+  expect(await command({ program: 'hearsay sim', line, progress: () => {} })).toBe(passes)
+  return lines.join('\n')
+}
+
+describe('nodes that send each heartbeat three times', () => {
+  beforeEach(() => {
     const { send } = Effects.prototype
     vi.spyOn(Effects.prototype, 'send').mockImplementation(function (this: Effects, ...message) {
       for (let copy = 0; copy < (message[1].kind === 'gossip' ? 3 : 1); copy++) send.apply(this, message)
     })
-    const lines: string[] = []
-    const line = async (text: string): Promise<void> => void lines.push(text)
-    expect(await command({ program: 'hearsay sim', line, progress: () => {} })).toBe(true)
-    return lines.join('\n')
-  }
+  })
+
+  it('pass `run`, whose result has the finding', () => {
+    const { violation, counted } = run({ ...SWARM_DEFAULTS, seed: 3, nodes: 3, seconds: 1, faults: [] })
+    expect(violation).toBeUndefined()
+    expect(counted).toContainEqual({ check: 'I14', finding: expect.stringMatching(/heartbeats of n/) })
+  })
+
+  it('fail `sim run --until I14`, which stops and prints the replay', async () => {
+    const output = await outputOf((out) => simRun({ ...args, seeds: 5, until: 'I14' }, out), false)
+    expect(output).toMatch(/^I14 is broken: .+\n.+\nkind: internal .+\nreplay: hearsay sim replay 3 /m)
+    expect(output).toMatch(/^1 seeds, 1 failures/m)
+  })
 
   it('pass `sim run`, which lists the finding', async () => {
     const output = await outputOf((out) => simRun(args, out))
@@ -41,6 +59,19 @@ describe('nodes that send each heartbeat three times', () => {
     expect(output).toMatch(/^ {2}I14: \d+ heartbeats of n/m)
     expect(output).toMatch(/^ {2}I14 messages: \d+ idle messages in percent of their limit/m)
   })
+})
+
+it('stops `sim run --until I11` at a verdict, and shrinks the run to a test of that check', async () => {
+  vi.spyOn(FailureDetection.prototype, 'sample').mockImplementation(function (this: FailureDetection) {
+    this.count('I11 verdicts', 'a wrong verdict')
+  })
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-until-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const shrink = join(folder, 'small.test.ts')
+  const output = await outputOf((out) => simRun({ ...args, seeds: 5, until: 'I11', shrink }, out), false)
+  expect(output).toMatch(/a wrong verdict\nkind: internal .+\nreplay: /)
+  expect(output).toMatch(/^1 seeds, 1 failures/m)
+  expect(readFileSync(shrink, 'utf8')).toContain(".not.toContain('I11 verdicts')")
 })
 
 it('counts a wait only if it is longer than usual', () => {
@@ -70,6 +101,32 @@ describe('I10: after a delete, a watch receives', () => {
   })
 })
 
-it("lets a counted part of a guarantee neither fail a user's program nor stop its checker", () => {
-  expect(() => new UserVerdicts().counted(new Violation({ id: 'I10', rule: '' }, 'a repeat'))).not.toThrow()
+it('I10: a resumed watch that repeats a value after its expiry fails the run', () => {
+  const scene = sceneAt(3_000)
+  scene.ledger.counted.listener = undefined
+  const { origin } = replicaOf(scene, 'n1')
+  const value = liveEntry('k', 20, origin, Uint8Array.of(1))
+  const checker = new Watches(scene)
+  const receive = (connection: number, entry: Entry): void => {
+    const watch = { client: 'c1', connection, watch: 1, node: 'n1', prefix: '', ready: false, reset: false }
+    checker.watched({ ...watch, entries: [entry], isResumed: connection > 1 })
+  }
+  receive(1, value)
+  checker.cursorReceived('c1', { latestWrites: [], restHash: undefined, at: 20 })
+  receive(1, tombstone('k', 20, origin))
+  expect(() => receive(2, value)).toThrow(/I10 is broken/)
+})
+
+it('I10: a repeated event fails `simulate`', async () => {
+  const { watched } = Watches.prototype
+  vi.spyOn(Watches.prototype, 'watched').mockImplementation(function (this: Watches, events) {
+    watched.call(this, { ...events, entries: events.entries.flatMap((entry) => [entry, entry]) })
+  })
+  const result = await simulate({ seed: 1, nodes: 2, seconds: 10, background: 50, workload: (c) => c.sleep(5_000) })
+  expect(result.ok).toBe(false)
+  expect(result.violation).toMatchObject({
+    id: 'I10',
+    finding: expect.stringMatching(/received (.+) of .+, after \1$/),
+  })
+  expect(result).not.toHaveProperty('counted')
 })

@@ -3,6 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
+import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
@@ -142,6 +143,32 @@ describe('I9: a write below a version that was too far ahead for its node', () =
   it.each(['followed', 'crashed'] as const)('is not excused once the node has %s', (meanwhile) => {
     expect(() => write(meanwhile)).toThrow(/and then wrote/)
   })
+})
+
+describe('I10: the repeat of an event from before the cursor', () => {
+  function repeat({ isEarly = true, isCovered = false, connections = [2] }): Readonly<Record<string, number>> {
+    const scene = sceneAt(MET_MS)
+    const checker = new Watches(scene)
+    const entry = writeOf(scene, 'n2')
+    const events = { client: 'c1', watch: 1, node: 'n1', prefix: '', entries: [entry], ready: false, reset: false }
+    const latestWrites = isCovered ? [[entry.origin, entry.time] as const] : []
+    vi.spyOn(scene.ledger.shortages, 'excuses').mockReturnValue(isEarly)
+    checker.watched({ ...events, connection: 1, isResumed: false })
+    checker.cursorReceived('c1', { latestWrites, restHash: undefined, at: entry.time })
+    for (const connection of connections) checker.watched({ ...events, connection, isResumed: true })
+    return scene.ledger.exemptions.counts()
+  }
+
+  it('counts as an exemption if the event was early, and the watch has resumed', () => {
+    expect(repeat({})).toEqual({ [counterOf('eventBeyondCursor')]: 1 })
+  })
+
+  it.each([{ isEarly: false }, { isCovered: true }, { connections: [1] }, { connections: [2, 2] }])(
+    'is not excused with %j',
+    (facts) => {
+      expect(() => repeat(facts)).toThrow(/c1 received/)
+    },
+  )
 })
 
 it.each([

@@ -29,7 +29,6 @@ import { remainingMarker } from './swept-markers.ts'
 const UPKEEP_DONE_MS = 18_000
 /** The maximum difference between the expiry times of one value's entries. */
 const APART_MS_MAX = 2
-const MARKERS_GONE = 'markers are removed'
 
 export class MergedValues extends SceneChecker implements Checker {
   readonly id = 'I30'
@@ -106,12 +105,7 @@ export class MergedValues extends SceneChecker implements Checker {
   isUndecided(): boolean {
     const findings = this.#markedKeys.map((key) => remainingMarker(this.scene, key))
     this.#markedKeys = this.#markedKeys.filter((_, at) => findings[at] !== undefined)
-    const finding = findings.find(Boolean)
-    const { ledger, world } = this.scene
-    if (finding === undefined || !ledger.waits.isOverdue(MARKERS_GONE, world.nowMs))
-      return this.mustAwait(MARKERS_GONE, finding)
-    this.count('I30 markers', finding)
-    return false
+    return this.mustAwait('markers are removed', findings.find(Boolean))
   }
 
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {
