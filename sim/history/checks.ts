@@ -76,6 +76,7 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   I17: COUNTED,
   I18: NAMED_GUARANTEE,
   I19: GUARANTEE,
+  'I19 wait': measured('ms until all nodes are ready', 1_000),
   I20: GUARANTEE,
   I21: DATA,
   I22: NAMED_GUARANTEE,

@@ -48,7 +48,6 @@ const TEXTS = {
   strandedByProgram:
     'nodes without a link need not agree, because a program has removed the hubs or seeds through which they would meet',
   lineTooSlow: 'the time limits and idle traffic of a node are not checked, because its line is too slow for probes',
-  shopAwaitsLink: 'a shop that has just started or learned of an unreachable one without dialOnly is not ready',
   expiryReplacedFromFuture:
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   writeAtNewMember:

@@ -100,11 +100,6 @@ export class HeartbeatDelays {
     if (receiver !== undefined) this.#receiverOf(node)?.vouchers.push({ receiver, atMs: nowMs })
   }
 
-  /** The runs of this name whose heartbeats have reached the node's process. */
-  runsHeard(node: SimNode, name: string): readonly OriginId[] {
-    return [...(this.#receiverOf(node)?.arrivals.keys() ?? [])].filter((run) => nameOf(run) === name)
-  }
-
   /** A process that has started since the write may have adopted the bound of a peer, with the error that it had then. */
   unmeasurableAge(node: SimNode, write: AcceptedWrite, nowMs: number): UnmeasurableAge {
     const clocks = new Set<NodeClock>()

@@ -5,7 +5,6 @@ import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
-import { joining } from '../../sim/checkers/members/joining.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
@@ -268,29 +267,8 @@ describe('I32: two first lists of voters in a run without agreed calls', () => {
   })
 })
 
-describe('I19: a shop that is not ready at the end', () => {
-  function finish({ dialOnly = false, atMs = 4_000 }): void {
-    const scene = sceneAt(MET_MS, {
-      sites: ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly })),
-    })
-    scene.world.run(atMs)
-    vi.spyOn(replicaOf(scene, 'n1'), 'awaitedMembers', 'get').mockReturnValue([])
-    vi.spyOn(replicaOf(scene, 'n2'), 'awaitedMembers', 'get').mockReturnValue(['n3'])
-    joining(scene).finish?.()
-  }
-
-  it('may wait for a link just after its start', () => {
-    expect(() => finish({})).not.toThrow()
-  })
-
-  it.each([{ dialOnly: true }, { atMs: 9_000 }])('is not excused with %j', (facts) => {
-    expect(() => finish(facts)).toThrow(/n2 is still not ready/)
-  })
-})
-
 describe('I37: the staleness of n1 is too low by the delay from n2', () => {
-  function report(wrongClock: string, aheadMs: number): void {
-    const scene = sceneAt(MET_MS)
+  function report(wrongClock: string, aheadMs: number, scene = sceneAt(MET_MS)): void {
     const { world, ledger } = scene
     const reader = scene.node('n1')
     const author = scene.node('n2')
@@ -323,6 +301,22 @@ describe('I37: the staleness of n1 is too low by the delay from n2', () => {
 
   it('is not excused by a third clock that had no effect', () => {
     expect(() => report('n3', 0)).toThrow(/n1 reports a staleness of 10 ms/)
+  })
+
+  function reportLostWrite(startedMs: number): void {
+    const scene = sceneAt(MET_MS)
+    const { origin, time } = writeOf(scene, 'n2')
+    scene.ledger.wiped.replaced('n2', new Map([[origin, time]]), [new Map()])
+    scene.node('n2').startedMs = startedMs
+    report('n3', 0, scene)
+  }
+
+  it('is excused if n2 has restarted without the write, even before n1 hears of that run', () => {
+    expect(() => reportLostWrite(MET_MS + 10)).not.toThrow()
+  })
+
+  it('is not excused if the disk of n2 is gone, but n2 has not restarted', () => {
+    expect(() => reportLostWrite(0)).toThrow(/n1 reports a staleness of 10 ms/)
   })
 })
 

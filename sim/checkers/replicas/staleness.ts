@@ -96,7 +96,6 @@ export class Staleness extends SceneChecker implements Checker {
     if (stalenessMs === undefined) return
     const { ledger, world } = this.scene
     for (const [origin, promised] of ledger.promised) {
-      const name = nameOf(origin)
       const write = ledger.firstWriteAfter(origin, replica.coverage.versionVector.get(origin))
       if (write === undefined || write.time > promised || !this.#mustCover(node, replica, write)) continue
       const acceptedMs = this.#acceptedMs.get(write) ?? world.nowMs
@@ -104,8 +103,7 @@ export class Staleness extends SceneChecker implements Checker {
       if (errorMs <= 0) continue
       const unmeasurableMs = this.#unmeasurableMs(node, write, acceptedMs)
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
-      const run = replica.members.get(name)?.heartbeat.origin ?? origin
-      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, run))) continue
+      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, acceptedMs))) continue
       const sinceMonoMs = now.monoMs - stalenessMs - ROUNDING_MS
       if (this.isExempt('writeAtNewMember', this.#isOnlyAtNewMembers(node, replica, write, sinceMonoMs))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)
@@ -173,11 +171,12 @@ export class Staleness extends SceneChecker implements Checker {
     return involved.some((clock) => clock.wasWronglyBelieved)
   }
 
-  /** Whether the node relies on the heartbeats of another run of the author's name, which cannot account for the write. */
-  #isUnknownToAuthor(write: Entry, node: SimNode, run: string): boolean {
-    const { ledger, duplicatedNames } = this.scene
-    const knowsOtherRun = [run, ...this.#delays.runsHeard(node, nameOf(run))].some((one) => one !== write.origin)
-    return knowsOtherRun && (ledger.wiped.hasStrayed(write) || duplicatedNames.has(nameOf(run)))
+  /** Whether a process of the author's name has run without the write. Peers pass on the bounds that it causes. */
+  #isUnknownToAuthor(write: Entry, acceptedMs: number): boolean {
+    const { ledger, machines, duplicatedNames } = this.scene
+    const author = nameOf(write.origin)
+    const hasRestarted = machines.some(({ name, startedMs }) => name === author && startedMs > acceptedMs)
+    return (hasRestarted && ledger.wiped.hasStrayed(write)) || duplicatedNames.has(author)
   }
 
   #checkCalm(node: SimNode, stalenessMs: number | undefined): void {
