@@ -51,7 +51,7 @@ export async function* readRecords(
   const [titleStart] = title
   if (titleStart !== undefined) {
     const isClear =
-      separator !== undefined && isTitleOf(title, first.text, separator) && !(await hasRival(first, lines, head, form))
+      separator !== undefined && isTitleOf(title, first, separator) && !(await hasRival(first, lines, head, form))
     if (!isClear) {
       yield unrecognized(titleStart, form, separator === undefined ? undefined : first.number)
       return

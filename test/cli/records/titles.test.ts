@@ -48,6 +48,13 @@ it.each(['key;Price (EUR, net)\na;1\n', 'key,2026,2027\na,1,2\n'])('finds the he
   expect((await read(`Price list, May\n${table}`)).records).toEqual((await read(table)).records)
 })
 
+it.each(['Shop,Leeds\nMonth,May\n\n', 'Shop,Leeds,\n,,\nPrices,,\n', '"Shop:",Leeds\nMonth:,May\n'])(
+  'skips the details in %j, which are labelled or apart from the table',
+  async (title) => {
+    expect((await read(`${title}key,value,ttl\na,1,\n`)).records).toEqual([{ key: 'a', value: 1 }])
+  },
+)
+
 it('finds the same header when an import continues', async () => {
   expect(await read('[Draft]\nkey,value\na,1\nb,2\n', undefined, 4)).toEqual({
     records: [{ key: 'b', value: 2 }],
@@ -62,6 +69,9 @@ it.each([
   ['a row with numbers', 'name,,\nfoo,1,\nkey,2,door\nb,3,d\n', 3],
   ['a title with a cell for the key', 'Stock,,\nSorted by:,key,\n,,\nkey,name,size\na,x,1\n', 2],
   ['a comment that lists the columns', '# Export\n# columns: id, key, value\nid,key,value\n1,a,b\n', 2],
+  ['a table whose header was sorted with its rows', 'a,1,\nb,2,\nkey,value,ttl\nz,3,\n', 3],
+  ['a sorted table whose last row above the header has no value', 'a;1;\nb;;\nkey;value;ttl\nz;3;\n', 3],
+  ['a row with more cells than its header', 'name,tags\nfront,lock\nspare,key,door\nback,x\n', 3],
   ['a cell with a list of words', 'name;tags\nfront;lock,key,door\nback;a,b,c\n', 2],
 ])('refuses %s, where a line only resembles the header', async (_, text, line) => {
   await expect(read(text)).rejects.toThrow(new RegExp(`^line 1: not JSON.*pass --from-line ${line};`))
