@@ -11,6 +11,7 @@ export interface Finding {
   readonly check:
     | 'version'
     | 'reach'
+    | 'scope'
     | 'members'
     | 'seeds'
     | 'voters'

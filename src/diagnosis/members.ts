@@ -175,12 +175,12 @@ export function checkDisks(inspections: readonly NodeInspection[]): readonly Fin
   return [findingsOf('disk')('ok', `${listWords(inspections.map(({ status }) => status.name))} can write`)]
 }
 
-/** Information on the limits of a diagnosis, which changes no verdict. */
+/** Information on the limits of a diagnosis, which changes no verdict. It is not under `reach`, which has one finding for each address. */
 export function listUnexamined(inspections: readonly NodeInspection[]): readonly Finding[] {
   const names = unexaminedIn(inspections)
   if (names.length === 0) return []
   const what = `${namesOrCount(names)} ${byNumber(names, 'was', 'were')} not examined`
-  return [findingsOf('reach')('ok', what, `to check the disk and memory of a member, ${EXAMINE}`)]
+  return [findingsOf('scope')('ok', what, `to check the disk and memory of a member, ${EXAMINE}`)]
 }
 
 /** The running members that were not inspected, such as the shops of a hub. They seem alive whatever their disks do. */

@@ -19,8 +19,15 @@ async function hubAndShop() {
 
 it('names the members that it has not examined, and still finds no problem', async () => {
   const { hub, shop, doctor } = await hubAndShop()
-  await expect.poll(() => doctor(hub.url)).toMatch(/ok +reach +shop was not examined\n.*no problems found\n$/s)
+  await expect.poll(() => doctor(hub.url)).toMatch(/ok +scope +shop was not examined\n.*no problems found\n$/s)
   expect(await doctor(hub.url, shop.url)).not.toContain('not examined')
+})
+
+it('has one finding under reach for each address, so that a script can count the nodes that answer', async () => {
+  const { hub } = await hubAndShop()
+  const { stdout } = await run(['doctor', '--url', hub.url, '--listen', '127.0.0.1:0', '--json'])
+  const findings: { check: string }[] = JSON.parse(stdout).findings
+  expect(findings.filter(({ check }) => check === 'reach')).toHaveLength(1)
 })
 
 itNeeds('deletedFolders')('fails for a shop whose disk has failed, in a cluster with voters', async () => {
