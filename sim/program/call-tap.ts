@@ -280,7 +280,10 @@ function resultForm(name: string, result: unknown): string | undefined {
 function replace(owner: object, name: string, wrapper: (args: unknown[], invoke: Invoke) => unknown): void {
   const method = Reflect.get(owner, name)
   if (typeof method !== 'function') return
+  // A test may add or remove a spy on the prototype later.
+  const isInherited = !Object.hasOwn(owner, name)
+  const current = (): typeof method => (isInherited ? Reflect.get(Object.getPrototypeOf(owner), name, owner) : method)
   const apply = (_: unknown, self: unknown, args: unknown[]): unknown =>
-    atCallSite(apply, () => wrapper(args, (given) => Reflect.apply(method, self, given)))
+    atCallSite(apply, () => wrapper(args, (given) => Reflect.apply(current(), self, given)))
   Object.defineProperty(owner, name, { value: new Proxy(method, { apply }), writable: true, configurable: true })
 }
