@@ -1,7 +1,7 @@
 /**
  * `npm run sim:sweep` runs seeds of every scenario of the simulator with all checkers. It fails if an invariant breaks,
- * if counted findings exceed their rates, if the runs no longer reach the situations that they are meant to test, or if
- * an exemption of a checker has grown.
+ * if counted findings exceed their rates, if a recovery has become slower, if the runs no longer reach the situations
+ * that they are meant to test, or if an exemption of a checker has grown.
  */
 
 import { availableParallelism } from 'node:os'
@@ -13,7 +13,7 @@ import { brisk } from '../../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../../sim/soak/soak.ts'
 import { SoakTally } from '../../sim/soak/soak-tally.ts'
 import { say } from '../support/part.ts'
-import { type Group, judgeCounted } from './rates.ts'
+import { type Group, judgeCounted, judgeRecovery } from './rates.ts'
 import { currentBuild, SavedResults } from './saved-results.ts'
 import { isRecipe, seedsOf, TARGETS, type Target } from './targets.ts'
 import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './verdict.ts'
@@ -68,6 +68,7 @@ async function sweep(target: Target): Promise<void> {
     tally.add(one)
     total.add(one)
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
+    if (target.recovery !== undefined) return true
     group.add(one)
     if (!isRecipe(target)) withoutRecipes.add(one)
     return true
@@ -97,6 +98,11 @@ async function sweep(target: Target): Promise<void> {
     if (!examples.has(check)) examples.set(check, `${finding}\n  ${replayOf(seed)}`)
   failures.push(...missedCounters({ scenario, seeds, reaches: target.strikes ?? {} }, tally))
   if (judgesStatistics) failures.push(...missedCounters(target, tally))
+  if (target.recovery === undefined) return
+  const { meanMs, meanMsMax } = judgeRecovery(target.recovery, tally)
+  const verdict = `${name}: the nodes agree after ${meanMs} ms on average, and the limit is ${meanMsMax} ms`
+  say(verdict)
+  if (meanMs > meanMsMax) failures.push(`${verdict}\n  ${replayOf(argv.from)}`)
 }
 
 function judgeRates(group: Group, tally: SoakTally): void {

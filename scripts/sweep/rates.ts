@@ -1,7 +1,9 @@
 /** How often the counted checks of `sim/history/checks.ts` have a finding today, and when a sweep has too many. */
 
 import { CHECKS } from '../../sim/history/checks.ts'
+import { WAIT_PREFIX } from '../../sim/oracle/waits.ts'
 import type { SoakTally } from '../../sim/soak/soak-tally.ts'
+import type { Target } from './targets.ts'
 
 /** The runs of `brisk` and of the recipes are judged separately, because their shares differ between CI and a release. */
 export type Group = 'full' | 'brisk' | 'recipe'
@@ -32,6 +34,10 @@ const RARE_RATE = 0.0003
 const HEADROOM = 1.25
 /** The chance that a sweep of an unchanged product exceeds the limit of one check. */
 const FALSE_ALARM_CHANCE = 0.0002
+/** The mean of a sample exceeds the true one by this many standard errors with about that chance. */
+const STANDARD_ERRORS_MAX = 3.5
+/** The mean time of a recovery is an estimate too. */
+const RECOVERY_HEADROOM = 1.1
 
 export interface Judged {
   readonly check: string
@@ -49,6 +55,16 @@ export function judgeCounted(group: Group, tally: Pick<SoakTally, 'ran' | 'count
     const expectedRuns = tally.ran * (RATES[check]?.[group] ?? RARE_RATE)
     return { check, runs: found.get(check) ?? 0, expectedRuns, runsMax: poissonLimit(HEADROOM * expectedRuns) }
   })
+}
+
+/** Compares the mean time until the nodes agree again with its limit for this many runs. */
+export function judgeRecovery(
+  usual: NonNullable<Target['recovery']>,
+  { ran, counts }: Pick<SoakTally, 'ran' | 'counts'>,
+): { readonly meanMs: number; readonly meanMsMax: number } {
+  const meanMs = (counts[`${WAIT_PREFIX}all nodes agree`] ?? 0) / ran
+  const meanMsMax = RECOVERY_HEADROOM * usual.meanMs + (STANDARD_ERRORS_MAX * usual.deviationMs) / Math.sqrt(ran)
+  return { meanMs: Math.round(meanMs), meanMsMax: Math.round(meanMsMax) }
 }
 
 /** The smallest count that independent events with this mean exceed only with `FALSE_ALARM_CHANCE`. */

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { judgeCounted } from '../../scripts/sweep/rates.ts'
+import { judgeCounted, judgeRecovery } from '../../scripts/sweep/rates.ts'
 import { SavedResults } from '../../scripts/sweep/saved-results.ts'
 import { isRecipe, seedsOf, TARGETS } from '../../scripts/sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults } from '../../scripts/sweep/verdict.ts'
@@ -84,6 +84,18 @@ it('judges what checkers report in runs of the recipes, but not their waits', ()
   const excessive = judgeCounted('recipe', { ran: 20, counted: () => counted }).filter((one) => one.runs > one.runsMax)
   expect(excessive.map(({ check }) => check)).toEqual(['I11 verdicts'])
 })
+
+it.each(TARGETS.filter(({ recovery }) => recovery !== undefined))(
+  'notices in CI if $scenario takes half as long again',
+  (target) => {
+    const usual = target.recovery ?? expect.unreachable()
+    const ran = seedsOf(target, { times: 0.3 })
+    const counts = { 'ms until all nodes agree': 1.5 * usual.meanMs * ran }
+    const { meanMs, meanMsMax } = judgeRecovery(usual, { ran, counts })
+    expect(meanMs).toBeGreaterThan(meanMsMax)
+    expect(meanMsMax).toBeGreaterThan(usual.meanMs)
+  },
+)
 
 it('resumes with the saved seeds that have passed, and repeats one that has failed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-sweep-'))
