@@ -13,6 +13,7 @@ import type { SimNode } from '../cluster/sim-node.ts'
 import type { Fault } from '../faults/index.ts'
 import type { Plan } from '../plan/plan.ts'
 import { SIM_EPOCH_MS } from '../time/world.ts'
+import { Absences } from './absences.ts'
 import { isCached } from './cache-usage.ts'
 import { faultsOf, isActiveBetween } from './planned-faults.ts'
 import { versionKey } from './wiped-writes.ts'
@@ -29,6 +30,14 @@ const CLOCK_SPREAD_MS_MAX = 2_000
 const RECOVERY_MS = 10_000
 /** Without faults, a write reaches all nodes within this time. It includes the error of its timestamp. */
 const SPREAD_MS = 3_000
+/** A cut-off node protects its values unless it has lost contact with members on more occasions than this. */
+const LOSSES_MAX = 2
+
+/** A node that collects garbage, and the true time at which it does so. */
+export interface Collector {
+  readonly node: string
+  readonly atMs: number
+}
 
 /** What the simulator knows beyond the plan. */
 interface Setting {
@@ -40,6 +49,8 @@ interface Setting {
 export class Circumstances {
   #setting: Setting | undefined
   #faults: readonly Fault[] = []
+  #absences = new Absences()
+  #nowMs = 0
   /** The nodes that have left, that an operator has forgotten, or that have shut down without a disk. */
   readonly #dismissed = new Set<string>()
   /** The nodes that have lost durable records, or whose clock an operator has set back. */
@@ -50,11 +61,21 @@ export class Circumstances {
   follow(setting: Setting): void {
     this.#setting = setting
     this.#faults = faultsOf(setting.plan).filter(({ kind }) => !HARMLESS.has(kind))
+    this.#absences = new Absences(setting.plan.forgetAfterMs, clockSpreadMsOf(setting.plan))
   }
 
-  stepped(node: SimNode, input: Input): void {
+  /** The true time of the latest step. */
+  get nowMs(): number {
+    return this.#nowMs
+  }
+
+  stepped({ name, host, isDiskless }: SimNode, input: Input, nowMs: number): void {
+    this.#nowMs = nowMs
+    if (input.kind === 'message') this.#absences.heard(name, input.from, input.message.heartbeat.origin, nowMs)
     if (input.kind === 'forget') this.#dismissed.add(input.name)
-    if (input.kind === 'leave' || (input.kind === 'shutdown' && node.isDiskless)) this.#dismissed.add(node.name)
+    if (input.kind !== 'leave' && input.kind !== 'shutdown') return
+    if (input.kind === 'leave' || isDiskless) this.#dismissed.add(name)
+    if (host !== undefined) this.#absences.stoppedCleanly(host.replica.origin)
   }
 
   setBack(node: string): void {
@@ -67,11 +88,37 @@ export class Circumstances {
         for (const entry of record.entries) this.#unsynced.add(versionKey(entry))
   }
 
-  /** Whether the nodes that have met this member may stop waiting for it. `absences.ts` judges a timeout. */
+  /** Whether a deploy has told this node to leave for good. It hands its writes over first. */
+  hasLeft(name: string): boolean {
+    const removesIt = (fault: Fault): boolean => fault.kind === 'remove' && fault.how === 'leave' && fault.node === name
+    return this.#faults.some((fault) => removesIt(fault) && fault.atMs <= this.#nowMs)
+  }
+
+  /** Whether the nodes that have met this member may stop waiting for it. `wasAway` judges a timeout. */
   mayBeForgotten(name: string): boolean {
     if (this.#dismissed.has(name) || this.#setBack.has(name)) return true
     const hasTwin = this.#faults.some((fault) => fault.kind === 'twin' && fault.node === name)
-    return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.#wasWrongClockBelieved()
+    return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.wasWrongClockBelieved()
+  }
+
+  /** Whether a node with these members may have forgotten the author of `write`: they or a majority have lost it. */
+  wasAway(write: Version, collector: Collector, members: readonly string[]): boolean {
+    const author = nameOf(write.origin)
+    if (this.hasLeft(author) || !this.#isOrdinaryUntil(collector.atMs)) return true
+    const hasTimedOut = (node: string): boolean => this.#absences.hasTimedOut(node, author, collector.atMs)
+    return [collector.node, ...members].every(hasTimedOut) || this.#isLostToMajority(write, collector)
+  }
+
+  /**
+   * The promise that a node which is cut off keeps the values that it had, whatever is deployed on the other side and
+   * even if it forgets that side. Returns whether it applies to this touch of `value`, given enough memory.
+   */
+  mustKeepFor(touch: Version, value: Version, collector: Collector): boolean {
+    const { node, atMs } = collector
+    if (this.#unsynced.has(versionKey(touch))) return false
+    if (!this.#isOrdinaryUntil(trueMsOf(touch) + CLOCK_SPREAD_MS_MAX)) return false
+    if (!this.#absences.wasConnectedAt(node, trueMsOf(value), atMs)) return false
+    return this.#absences.lossesOf(node, atMs) <= LOSSES_MAX && !this.#isLostToMajority(touch, collector)
   }
 
   /**
@@ -96,10 +143,21 @@ export class Circumstances {
   }
 
   /** The small offsets that most plans give their clocks do not count. */
-  #wasWrongClockBelieved(): boolean {
+  wasWrongClockBelieved(): boolean {
     const setting = this.#setting
     if (setting?.wasWrongClockBelieved() !== true) return false
     return doClocksDiffer(setting.plan) || this.#faults.some(disturbsClock) || setting.hasProgramCausedFault()
+  }
+
+  /** Whether there have been only two-way partitions, crashes, restarts, joins and nodes that left. */
+  #isOrdinaryUntil(untilMs: number): boolean {
+    const isNobodyLost = [...this.#dismissed, ...this.#setBack].every((name) => this.hasLeft(name))
+    const hasTwin = this.#faults.some(({ kind }) => kind === 'twin')
+    return isNobodyLost && !hasTwin && !this.wasWrongClockBelieved() && !this.#mayLagOneWay(untilMs)
+  }
+
+  #isLostToMajority(write: Version, { node, atMs }: Collector): boolean {
+    return this.#absences.isLostToMajority(nameOf(write.origin), node, trueMsOf(write), atMs)
   }
 
   /** The faults of a program are in no plan, so each of them counts. */
@@ -114,8 +172,12 @@ export class Circumstances {
   }
 }
 
-function doClocksDiffer({ clocksMs = [] }: Plan): boolean {
-  return Math.max(0, ...clocksMs) - Math.min(0, ...clocksMs) > CLOCK_SPREAD_MS_MAX
+function clockSpreadMsOf({ clocksMs = [] }: Plan): number {
+  return Math.max(0, ...clocksMs) - Math.min(0, ...clocksMs)
+}
+
+function doClocksDiffer(plan: Plan): boolean {
+  return clockSpreadMsOf(plan) > CLOCK_SPREAD_MS_MAX
 }
 
 function disturbsClock(fault: Fault): boolean {

@@ -3,7 +3,7 @@
 import { expect } from 'vitest'
 import { until } from '../support/nodes.ts'
 import { Relay } from './relay.ts'
-import { itTries } from './trial.ts'
+import { itTries, MINUTE_MS, type Trial } from './trial.ts'
 
 itTries('a lost disk takes its acknowledged put and delete with it, unless they had ack: 2', async (begin) => {
   const trial = await begin('ab')
@@ -49,3 +49,33 @@ itTries(
     expect(await trial.agreed('stopped')).toEqual({ hits: 1 })
   },
 )
+
+/** The voters stop together, and start again with empty disks. */
+async function replaceDisks(trial: Trial, ...names: readonly string[]): Promise<void> {
+  for (const name of names) await trial.stop(name)
+  for (const name of names) await trial.start(name, { dataDir: trial.newFolder() })
+}
+
+itTries('an agreed value cannot be read, unless a majority of the voters has kept its disks', async (begin) => {
+  const [minority, majority] = await Promise.all([begin(''), begin('')])
+  for (const trial of [minority, majority]) {
+    for (const name of 'abc') await trial.start(name, { dataDir: trial.newFolder() })
+    await trial.on('a').admin.setVoters(['a', 'b', 'c'])
+    await until('the voters agree', () => succeeds(trial.on('a').put('stock', 7, { agree: true })))
+  }
+  await Promise.all([replaceDisks(minority, 'c'), replaceDisks(majority, 'b', 'c')])
+  for (const trial of [minority, majority]) trial.skip(10 * MINUTE_MS)
+  await until('the voters answer', () => succeeds(minority.on('a').get('stock', { agree: true })))
+
+  await expect(majority.on('a').get('stock', { agree: true, timeout: 2_000 })).rejects.toMatchObject({
+    code: expect.stringMatching(/^ERR_(NO_MAJORITY|TIMEOUT)$/),
+  })
+  expect(await majority.agreed('stock')).toBe(7)
+})
+
+function succeeds(call: Promise<unknown>): Promise<boolean> {
+  return call.then(
+    () => true,
+    () => false,
+  )
+}

@@ -31,6 +31,58 @@ itTries('a counter expires in part, unless its lifetime is longer than the parti
   expect(await trial.agreed('long')).toBe(11)
 })
 
+/** The expiry of such a map is kept in a marker. */
+async function createLargeMaps(trial: Trial, ...keys: readonly string[]): Promise<void> {
+  const kv = trial.on('a')
+  for (const key of keys) await Promise.all(Array.from({ length: 300 }, (_, at) => kv.map(key).set(`field-${at}`, 1)))
+  await trial.heal()
+}
+
+itTries('of two expiries in one millisecond the later is lost, unless one node accepts both', async (begin) => {
+  const trial = await begin('ab')
+  await createLargeMaps(trial, 'two nodes', 'one node')
+  await trial.cutOff('b')
+  await trial.inOneMs(async () => {
+    for (const key of ['one node', 'two nodes']) await trial.on('b').touch(key, { ttl: 10 * MINUTE_MS })
+    await trial.on('a').touch('two nodes', { ttl: 30 * MINUTE_MS })
+    await trial.on('b').touch('one node', { ttl: 30 * MINUTE_MS })
+  })
+  await trial.heal()
+  trial.skip(20 * MINUTE_MS)
+
+  expect(await trial.agreed('two nodes')).toBeUndefined()
+  expect(await trial.agreed('one node')).toHaveProperty('field-0')
+})
+
+itTries(
+  'an increment returns after a node has shown it as expired, unless the clocks are synchronized',
+  async (begin) => {
+    const [right, wrong] = await Promise.all([begin('ab'), begin('ab')])
+    for (const trial of [right, wrong]) {
+      await trial
+        .on('a')
+        .counter('hits')
+        .add(1, { ttl: 10 * MINUTE_MS, ack: 'all' })
+      await trial.cutOff('b')
+    }
+    wrong.setClockAhead('b', 30 * MINUTE_MS)
+    await until('b believes its clock', async () => {
+      await wrong.on('b').put('probe', 0, { ttl: 10 * MINUTE_MS })
+      const { expiresAt = 0 } = (await wrong.on('b').getEntry('probe')) ?? {}
+      return expiresAt > wrong.nowMs + 30 * MINUTE_MS
+    })
+    expect(await right.on('b').counter('hits').add(10)).toBe(11)
+    expect(await wrong.on('b').counter('hits').add(10)).toBe(10)
+    for (const trial of [right, wrong]) await trial.on('b').touch('hits', { ttl: 600 * MINUTE_MS })
+    await Promise.all([right.heal(), wrong.heal()])
+    await until('the first increment returns', async () => (await wrong.on('b').counter('hits').get()) === 11)
+    for (const trial of [right, wrong]) trial.skip(40 * MINUTE_MS)
+
+    expect(await right.agreed('hits')).toBe(11)
+    expect(await wrong.agreed('hits')).toBe(11)
+  },
+)
+
 /** A client adds a member at a, and its connection breaks before the reply. `otherUrls` are its other nodes. */
 async function addWithLostReply(trial: Trial, key: string, otherUrls: readonly string[]): Promise<void> {
   const relay = await Relay.to(trial.urlOf('a'))

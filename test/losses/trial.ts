@@ -1,5 +1,9 @@
 /** Real nodes that a test can partition, and whose time it can skip, so that no lifetime depends on the machine's speed. */
 
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import type { Client } from '../../src/client/client.ts'
 import { connect } from '../../src/client/connect.ts'
@@ -10,11 +14,16 @@ import { QUIET, until } from '../support/nodes.ts'
 
 export const MINUTE_MS = 60_000
 
-/** One cluster. Its nodes have no data folder, so a restart loses the disk. */
+/** One cluster. Its nodes have no data folder unless they are given one, so a restart loses the disk. */
 export class Trial {
   readonly #options: NodeOptions
   readonly #running = new Map<string, { readonly node: HearsayNode; readonly kv: Client }>()
+  readonly #folders: string[] = []
+  /** Node → how far its clock is ahead. */
+  readonly #aheadMs = new Map<string, number>()
   #skippedMs = 0
+  /** The time at which all clocks stand still. */
+  #stopped: { readonly wallMs: number; readonly monoMs: number } | undefined
   #marks = 0
 
   constructor(options: NodeOptions) {
@@ -22,7 +31,7 @@ export class Trial {
   }
 
   async start(name: string, more: NodeOptions = {}): Promise<void> {
-    const clock = { wallMs: () => this.nowMs, monoMs: () => systemClock.monoMs() + this.#skippedMs }
+    const clock = { wallMs: () => this.nowMs + (this.#aheadMs.get(name) ?? 0), monoMs: () => this.#monoMs }
     const seeds = Array.from(this.#running.values(), ({ node }) => node.url)
     const options = { ...QUIET, ...this.#options, name, seeds, faults: true, ...more }
     const node = (await startNode(options, new Promise(() => {}), { clock })) ?? expect.unreachable()
@@ -39,6 +48,13 @@ export class Trial {
 
   async close(): Promise<void> {
     await Promise.all([...this.#running.keys()].map((name) => this.stop(name)))
+    for (const folder of this.#folders) await rm(folder, { recursive: true, force: true, maxRetries: 5 })
+  }
+
+  newFolder(): string {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+    this.#folders.push(folder)
+    return folder
   }
 
   on(name: string): Client {
@@ -54,7 +70,24 @@ export class Trial {
   }
 
   get nowMs(): number {
-    return Math.floor(performance.timeOrigin + performance.now()) + this.#skippedMs
+    return this.#stopped?.wallMs ?? Math.floor(performance.timeOrigin + performance.now()) + this.#skippedMs
+  }
+
+  get #monoMs(): number {
+    return this.#stopped?.monoMs ?? systemClock.monoMs() + this.#skippedMs
+  }
+
+  setClockAhead(name: string, ms: number): void {
+    this.#aheadMs.set(name, ms)
+  }
+
+  /** Stops all clocks during these calls, at a millisecond in which nothing has been written yet. */
+  async inOneMs(calls: () => Promise<void>): Promise<void> {
+    this.skip(1_000)
+    this.#stopped = { wallMs: this.nowMs, monoMs: this.#monoMs }
+    await calls().finally(() => {
+      this.#stopped = undefined
+    })
   }
 
   /** All machines sleep for this long. That time does not count for an early collection of garbage. */

@@ -1,62 +1,114 @@
-/** A forgotten member excuses a lost write only if it really was away, and a cut-off node does not excuse the others' touches. */
+/** A forgotten member excuses a lost write only if it really was away, and a cut-off node keeps the values that it had. */
 
-import { expect, it } from 'vitest'
-import { Absences } from '../../sim/oracle/absences.ts'
-import { cluster } from '../core/clusters.ts'
+import { describe, expect, it } from 'vitest'
+import type { SimNode } from '../../sim/cluster/sim-node.ts'
+import { Circumstances } from '../../sim/oracle/circumstances.ts'
+import type { Plan, Step } from '../../sim/plan/plan.ts'
+import { planWith } from '../../sim/scenarios/scenario.ts'
+import { SIM_EPOCH_MS } from '../../sim/time/world.ts'
+import type { Version } from '../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
+import type { Input } from '../../src/core/protocol/step.ts'
 
 const FORGET_AFTER_MS = 20_000
-const NOW_MS = 30_000
+const CUT_MS = 10_000
+const ONE_WAY: Step = { kind: 'oneWay', atMs: 0, forMs: 9_000, from: ['a'], to: ['c'] }
 
-/** Three nodes that all heard each other at time 0. */
-function trio() {
-  const [a, b, c] = cluster(['a', 'b', 'c'] as const)
-  const nodes = { a, b, c }
-  type Name = keyof typeof nodes
-  const absences = new Absences()
-  absences.follow({ forgetAfterMs: FORGET_AFTER_MS }, () => false)
-  const talk = (nowMs: number, ...names: readonly Name[]): void => {
-    for (const name of names) {
-      nodes[name].advance(1_200)
-      absences.stepped(name, nodes[name].replica, { kind: 'turn' }, nowMs)
-    }
-    for (const from of names) {
-      const message = { heartbeat: nodes[from].replica.heartbeat, body: { kind: 'gossip', updates: [] } } as const
-      for (const to of names.filter((name) => name !== from))
-        absences.stepped(to, nodes[to].replica, { kind: 'message', from, message }, nowMs)
-    }
+const runOf = (name: string): string => `${name}/1/0/aaaaaaaaaa`
+const writeOf = (name: string, ms: number): Version => ({ origin: runOf(name), time: hlcFromUnixMs(SIM_EPOCH_MS + ms) })
+
+/** Nodes with one letter as their name, which all hear each other until `CUT_MS`. */
+class Cluster {
+  readonly circumstances = new Circumstances()
+  #nowMs = 0
+
+  constructor(names: string, more: Partial<Plan> = {}) {
+    const plan = planWith({ seed: 1, nodes: 3, lengthMs: 90_000, steps: [], forgetAfterMs: FORGET_AFTER_MS, ...more })
+    this.circumstances.follow({ plan, wasWrongClockBelieved: () => false, hasProgramCausedFault: () => false })
+    this.talk(CUT_MS, names)
   }
-  /** The verdict on `name`, after `node` has forgotten it and all others except `members`. */
-  const verdictOn = (name: Name, node: Name, ...members: readonly Name[]): string => {
-    const kept = [node, ...members]
-    const runs = [a, b, c].filter((one) => !kept.includes(one.name as Name)).map(({ origin }) => origin)
-    absences.forgot(node, runs, runs)
-    return absences.of(node, new Map(kept.map((one) => [one, nodes[one].origin]))).get(name)?.kind ?? 'away'
+
+  /** Only the nodes within each part hear each other. */
+  talk(forMs: number, ...parts: readonly string[]): this {
+    for (const untilMs = this.#nowMs + forMs; this.#nowMs < untilMs; this.#nowMs += 1_000)
+      for (const part of parts)
+        for (const from of part)
+          for (const to of part.replace(from, ''))
+            this.step(to, { kind: 'message', from, message: { heartbeat: { origin: runOf(from) } } })
+    return this
   }
-  talk(0, 'a', 'b', 'c')
-  return { nodes, absences, talk, verdictOn }
+
+  step(name: string, input: object): this {
+    const node = { name, host: { replica: { origin: runOf(name) } } } as SimNode
+    this.circumstances.stepped(node, input as Input, this.#nowMs)
+    return this
+  }
+
+  wasAway(name: string, node: string, ...members: readonly string[]): boolean {
+    return this.circumstances.wasAway(writeOf(name, CUT_MS + 1_000), { node, atMs: this.#nowMs }, members)
+  }
+
+  /** Whether `node` must keep a value that a has touched. */
+  mustKeep(node: string, writtenMs = CUT_MS / 2): boolean {
+    const touch = writeOf('a', writtenMs + CUT_MS)
+    return this.circumstances.mustKeepFor(touch, writeOf('b', writtenMs), { node, atMs: this.#nowMs })
+  }
 }
 
-it('a member that a majority has not heard for forgetAfterMs was away', () => {
-  const { talk, verdictOn } = trio()
-  talk(NOW_MS, 'a', 'b')
-  expect(verdictOn('c', 'a', 'b')).toBe('away')
+describe('a forgotten member', () => {
+  it('was away if a majority has not heard it for forgetAfterMs', () => {
+    expect(new Cluster('abc').talk(FORGET_AFTER_MS, 'ab').wasAway('c', 'a', 'b')).toBe(true)
+  })
+
+  it('was away for a node that hears nobody', () => {
+    expect(new Cluster('abc').talk(FORGET_AFTER_MS, 'ab').wasAway('a', 'c')).toBe(true)
+  })
+
+  it('was not away if another member has heard it since', () => {
+    const cluster = new Cluster('abc').talk(FORGET_AFTER_MS / 2, 'ab').talk(FORGET_AFTER_MS / 2, 'ac')
+    expect(cluster.wasAway('b', 'c', 'a')).toBe(false)
+  })
+
+  it('was away if an operator has forgotten it, however recently it was heard', () => {
+    expect(new Cluster('abc').step('a', { kind: 'forget', name: 'c' }).wasAway('c', 'a', 'b')).toBe(true)
+  })
 })
 
-it('a member that another member has heard since was forgotten prematurely', () => {
-  const { talk, verdictOn } = trio()
-  talk(NOW_MS - FORGET_AFTER_MS / 2, 'a', 'b')
-  talk(NOW_MS, 'a', 'c')
-  expect(verdictOn('b', 'c', 'a')).toBe('premature')
-})
+describe('a node that is cut off for longer than forgetAfterMs', () => {
+  const cutOff = (cluster = new Cluster('abc')): Cluster => cluster.talk(FORGET_AFTER_MS, 'ab')
 
-it('a node that hears nobody must spare values for the others', () => {
-  const { talk, verdictOn } = trio()
-  talk(NOW_MS, 'a', 'b')
-  expect(verdictOn('a', 'c')).toBe('missed')
-})
+  it('must keep the values that it had', () => {
+    expect(cutOff().mustKeep('c')).toBe(true)
+  })
 
-it('a member that an operator has forgotten was away, however recently it was heard', () => {
-  const { nodes, absences, verdictOn } = trio()
-  absences.stepped('a', nodes.a.replica, { kind: 'forget', name: 'c', op: 1 }, 1_000)
-  expect(verdictOn('c', 'a', 'b')).toBe('away')
+  it('must keep them for an author that has left, and that an operator has then forgotten', () => {
+    const cluster = new Cluster('abc', { steps: [{ kind: 'remove', atMs: 25_000, forMs: 0, node: 'a', how: 'leave' }] })
+    expect(cutOff(cluster).step('c', { kind: 'forget', name: 'a' }).mustKeep('c')).toBe(true)
+  })
+
+  it('need not keep them if an operator has forgotten a running member', () => {
+    expect(cutOff().step('c', { kind: 'forget', name: 'a' }).mustKeep('c')).toBe(false)
+  })
+
+  it('need not keep a later value', () => {
+    expect(cutOff().mustKeep('c', 2 * CUT_MS)).toBe(false)
+  })
+
+  it('need not keep them after a one-way partition', () => {
+    expect(cutOff(new Cluster('abc', { steps: [ONE_WAY] })).mustKeep('c')).toBe(false)
+  })
+
+  it('need not keep them if its side is a majority', () => {
+    expect(new Cluster('abc').talk(FORGET_AFTER_MS, 'bc').mustKeep('c')).toBe(false)
+  })
+
+  it('need not keep them if the others shut down just before', () => {
+    const cluster = new Cluster('abc').step('a', { kind: 'shutdown' }).step('b', { kind: 'shutdown' })
+    expect(cutOff(cluster).mustKeep('c')).toBe(false)
+  })
+
+  it('need not keep them if it has lost members on three occasions', () => {
+    const cluster = new Cluster('abcd').talk(CUT_MS, 'abc', 'abd').talk(CUT_MS, 'ac', 'abd')
+    expect(cluster.talk(FORGET_AFTER_MS, 'abd').mustKeep('c')).toBe(false)
+  })
 })

@@ -95,36 +95,3 @@ describe('an almost empty cache that collects a tombstone ahead of its commit', 
     expect(mayReviveValue(0)).toBe(false)
   })
 })
-
-describe('an early collection by a node that lacks the touch of an ended run', () => {
-  const SESSION = liveEntry('session', 5, TOUCH.origin, new Uint8Array(), 0, 2)
-  const ENDED_AT = 20
-
-  function mayLoseTouch({ isOnSuccessor = true, isForgotten = false, hasLostDisk = true }): boolean {
-    const { replica } = ReplicaBench.ready('a')
-    replica.coverage.noteWrite(SESSION.origin, SESSION.time)
-    const floors = new FloorsRaised()
-    if (hasLostDisk) floors.setBack('b')
-    const successor = isForgotten ? 'c' : 'b'
-    floors.logged('a', { kind: 'member', origin: TOUCH.origin, address: '' }, replica)
-    floors.logged('a', { kind: 'write', origin: SESSION.origin, upTo: SESSION.time, entries: [] }, replica)
-    if (isOnSuccessor)
-      floors.logged(successor, { kind: 'write', origin: TOUCH.origin, upTo: TOUCH.time, entries: [] }, undefined)
-    floors.logged('a', { kind: 'member', origin: `${successor}/2/z/bbbbbbbbbb`, address: '' }, replica)
-    if (isForgotten) floors.logged('a', { kind: 'forgottenRuns', runs: [TOUCH.origin] }, replica)
-    floors.logged('a', { kind: 'earlyFloor', ...collectionUpTo(ENDED_AT) }, replica)
-    return floors.isCollectedUntouched(TOUCH, SESSION, ENDED_AT) || floors.mayEndBefore(TOUCH, SESSION, ENDED_AT)
-  }
-
-  it.each([{ isForgotten: false }, { isForgotten: true }])('must spare the value with %o', (facts) => {
-    expect(mayLoseTouch(facts)).toBe(false)
-  })
-
-  it('may lose the touch if no member has it', () => {
-    expect(mayLoseTouch({ isOnSuccessor: false })).toBe(true)
-  })
-
-  it('must not lose it, whatever the logs show, if its author has only restarted', () => {
-    expect(mayLoseTouch({ isOnSuccessor: false, hasLostDisk: false })).toBe(false)
-  })
-})

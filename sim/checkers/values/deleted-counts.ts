@@ -75,7 +75,7 @@ export class DeletedCounts {
     const later = continuedShards(ledger, deletion, addition)
     const deleter = among.find(({ name }) => name === node)
     const clockState = deleter?.host?.replica.clockSkewDetector.state ?? 'ok'
-    const mustWait = deleter === undefined || (ledger.exemptions.wasWrongClockBelieved() && clockState !== 'ok')
+    const mustWait = deleter === undefined || (ledger.circumstances.wasWrongClockBelieved() && clockState !== 'ok')
     if (this.#orphaned.has(deletion) || mustWait) return later.length > 0
     if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
     const resets = resetShards(ledger, addition).filter((one) => !isSeen(deletion.seen, one))
