@@ -32,6 +32,21 @@ const RUNS: Readonly<Record<string, PastRun>> = {
       { kind: 'change', atMs: 2_498, client: 'c1', how: 'expire', key: 'e0', element: '', number: 6 },
     ],
   },
+  'I30: of two expiries in one millisecond, the one with the older version may win': {
+    needs: 'expiriesInOneMs',
+    seed: 12,
+    nodes: 2,
+    clients: 2,
+    lengthMs: 10_000,
+    smallValueEntriesMax: 4,
+    steps: [
+      { kind: 'change', atMs: 2_500, client: 'c1', how: 'fill', key: 'many', element: 'm', number: 8 },
+      { kind: 'change', atMs: 3_000, client: 'c1', how: 'expire', key: 'many', element: '', number: 600 },
+      { kind: 'partition', atMs: 3_900, forMs: 500, parts: [['n1'], ['n2']] },
+      { kind: 'change', atMs: 4_000, client: 'c1', how: 'expire', key: 'many', element: '', number: 900 },
+      { kind: 'change', atMs: 4_000, client: 'c2', how: 'expire', key: 'many', element: '', number: 4 },
+    ],
+  },
   'I3: nodes agree on a key although the clock of one ran days ahead': {
     needs: 'writeOfUnknownRun',
     seed: 6001791,
