@@ -4,6 +4,7 @@ import { RECIPES } from '../../scenarios/recipes/recipes.ts'
 import type { Mutant } from './mutant.ts'
 
 const BACKLOG = 'src/core/memory/backlog-guard.ts'
+const ENDED = 'src/core/membership/ended-cuts.ts'
 
 export const RECIPE_BUGS: readonly Mutant[] = RECIPES.map(({ name }) => ({
   id: `sampled-cuts-in-${name}`,
@@ -21,10 +22,7 @@ export const RECIPE_BUGS: readonly Mutant[] = RECIPES.map(({ name }) => ({
       replace:
         'const cuts = Array.from(this.#context.membership.members.values(), ({ heartbeat: { origin } }) => [origin, state.coverage.versionVector.get(origin)]); this.#latest = { cuts, runMs,',
     },
-    {
-      file: 'src/core/membership/ended-cuts.ts',
-      find: 'this.#set(thinned(cuts, this.#parts.slack));',
-      replace: '',
-    },
+    { file: ENDED, find: 'this.#set(thinned(cuts, this.#parts.slack, ENDED_CUTS_MAX));', replace: '' },
+    { file: ENDED, find: 'if (isPresent(status))', replace: 'if (false)' },
   ],
 }))

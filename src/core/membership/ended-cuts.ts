@@ -1,7 +1,7 @@
 /**
  * The rule `ended` of `memory/README.md`: remembers up to when this node had the writes of runs that have ended. Their
  * later touches may still be on other members, so the keys that existed then are spared until each member that may have
- * such a touch has shared this node's view. All times are HLC.
+ * such a touch has shared this node's view. Only a few cuts wait for members that stay absent. All times are HLC.
  */
 
 import { aheadByOf, nameOf, type OriginId } from '../model/origin.ts'
@@ -9,10 +9,13 @@ import type { VectorEntries, VersionVector } from '../model/version-vector.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
-import type { Member, MemberTable } from './member-table.ts'
+import { isPresent, type Member, type MemberTable } from './member-table.ts'
+import { ReturnCuts } from './return-cuts.ts'
 
 /** Each cut can spare one copy of the data that expires. */
 export const ENDED_CUTS_MAX = 16
+/** Where some member is always absent, as among shops with different hours, no cut is ever confirmed by all. */
+export const CUTS_FOR_ABSENT_MAX = 2
 
 interface EndedCut {
   readonly time: number
@@ -37,25 +40,32 @@ interface Parts {
 
 export class EndedCuts {
   readonly #parts: Parts
+  readonly #returnCuts: ReturnCuts
   /** In ascending order of time. */
   #cuts: readonly EndedCut[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#returnCuts = new ReturnCuts(parts.effects)
   }
 
   /** The cuts of a `Collection`, without those that wait only for the previous runs of the node `except`. */
   times(except?: string): number[] {
-    return this.#cuts.filter(({ node }) => node === undefined || node !== except).map(({ time }) => time)
+    const cuts = this.#cuts.filter(({ node }) => node === undefined || node !== except)
+    const returnCuts = this.#returnCuts.all.filter(([name]) => name !== except)
+    return [...new Set([...timesOf(cuts), ...returnCuts.map(([, time]) => time)])]
   }
 
-  recover({ notes }: MemberNotesRecord): void {
-    this.#cuts = notes.filter(([name]) => name !== 'cuts').map(([, time]) => newCut(time, undefined))
+  recover(record: MemberNotesRecord): void {
+    if (record.topic === 'returnCuts') this.#returnCuts.recover(record)
+    if (record.topic !== 'endedCuts') return
+    this.#cuts = record.notes.filter(([name]) => name !== 'cuts').map(([, time]) => newCut(time, undefined))
   }
 
   /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    return this.#cuts.length === 0 ? [] : [this.#record]
+    const own = this.#cuts.length === 0 ? [] : [this.#record]
+    return [...own, ...this.#returnCuts.records()]
   }
 
   /**
@@ -64,7 +74,7 @@ export class EndedCuts {
    */
   noteEnd(member: Member, run: OriginId): void {
     this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : newCut(cut.time, cut.node)))
-    this.#add(newCut(this.#parts.versionVector.get(run), member.name))
+    this.#addFor(member, this.#parts.versionVector.get(run))
   }
 
   /**
@@ -72,10 +82,11 @@ export class EndedCuts {
    * and ended of which this node knows nothing, and only the differing view shows that.
    */
   noteHeartbeat({ origin, closedTime, viewHash }: Heartbeat, former: Heartbeat): void {
-    const { versionVector, effects, slack } = this.#parts
+    const { members, versionVector, effects, slack } = this.#parts
     const silence = closedTime - Math.max(former.closedTime, versionVector.get(origin))
-    if (silence > slack && viewHash !== effects.heartbeat.viewHash)
-      this.#add(newCut(versionVector.get(origin), nameOf(origin)))
+    const mayHaveMissedRuns = silence > slack && viewHash !== effects.heartbeat.viewHash
+    const member = mayHaveMissedRuns ? members.get(nameOf(origin)) : undefined
+    if (member !== undefined) this.#addFor(member, versionVector.get(origin))
   }
 
   /**
@@ -94,13 +105,31 @@ export class EndedCuts {
   }
 
   /** Called before each collection, with a view hash that was computed from the current members. */
-  settle(ownViewHash: string): void {
+  settle(ownViewHash: string, isNearlyShort: boolean): void {
+    const agrees = ({ heartbeat }: Member): boolean => heartbeat.viewHash === ownViewHash
+    this.#settleReturnCuts(agrees)
     if (this.#cuts.length === 0) return
     const members = [...this.#parts.members.values()]
-    const agreeing = members.filter(({ heartbeat }) => heartbeat.viewHash === ownViewHash)
+    const agreeing = members.filter(agrees)
     for (const { confirmedBy } of this.#cuts) for (const member of agreeing) confirmedBy.add(member)
     const awaited = this.#cuts.filter((cut) => this.#isAwaited(cut, members))
-    if (awaited.length < this.#cuts.length) this.#set(awaited)
+    const present = members.filter(({ status }) => isPresent(status))
+    const awaitsOnlyAbsent = present.length > 0 && present.every(agrees)
+    if (!awaitsOnlyAbsent) this.#set(awaited)
+    // These cuts must not make memory short, because the rule `short` would end the sparing for all others too.
+    else if (isNearlyShort) this.#set([])
+    else this.#set(thinned(awaited, this.#parts.slack, CUTS_FOR_ABSENT_MAX))
+  }
+
+  #settleReturnCuts(agrees: (member: Member) => boolean): void {
+    const settled: string[] = []
+    for (const [name, time] of this.#returnCuts.all) {
+      const member = this.#parts.members.get(name)
+      // The writes of a member that was forgotten may be on any other.
+      if (member === undefined) this.#add(newCut(time, name))
+      if (member === undefined || agrees(member)) settled.push(name)
+    }
+    this.#returnCuts.remove(settled)
   }
 
   /** A member that fell silent before the cut does not count, or a dead one would preserve the cuts of all deploys. */
@@ -110,24 +139,33 @@ export class EndedCuts {
     return members.some((member) => !confirmedBy.has(member) && lastSignOf(member) >= time - slack)
   }
 
+  #addFor({ name, status }: Member, time: number): void {
+    if (isPresent(status)) this.#returnCuts.add(name, time)
+    this.#add(newCut(time, name))
+  }
+
   #add(added: EndedCut): void {
     const same = this.#cuts.find(({ time }) => time === added.time)
     const others = this.#cuts.filter((cut) => cut !== same)
     const cuts = [...others, same === undefined ? added : absorbing(same, added)]
     cuts.sort((one, other) => one.time - other.time)
-    this.#set(thinned(cuts, this.#parts.slack))
+    this.#set(thinned(cuts, this.#parts.slack, ENDED_CUTS_MAX))
   }
 
   #set(cuts: readonly EndedCut[]): void {
-    const formerTimes = this.times().join()
+    const formerTimes = timesOf(this.#cuts).join()
     this.#cuts = cuts
-    if (this.times().join() !== formerTimes) this.#parts.effects.append(this.#record)
+    if (timesOf(cuts).join() !== formerTimes) this.#parts.effects.append(this.#record)
   }
 
   get #record(): MemberNotesRecord {
     const times = this.#cuts.map(({ time }, index) => [`cut${index}`, time] as const)
     return { kind: 'memberNotes', topic: 'endedCuts', notes: [['cuts', times.length], ...times] }
   }
+}
+
+function timesOf(cuts: readonly EndedCut[]): number[] {
+  return cuts.map(({ time }) => time)
 }
 
 function newCut(time: number, node: string | undefined): EndedCut {
@@ -141,17 +179,17 @@ function absorbing(cut: EndedCut, other: EndedCut): EndedCut {
 
 /**
  * Drops the cut whose neighbours are closest to each other. If they are within `slack`, they spare all of its keys.
- * Otherwise it is dropped only above the maximum, and they spare its keys unless these were created and ended between them.
+ * Otherwise it is dropped only above `countMax`, and they spare its keys unless these were created and ended between them.
  */
-function thinned(cuts: readonly EndedCut[], slack: number): readonly EndedCut[] {
-  const times = cuts.map(({ time }) => time)
+function thinned(cuts: readonly EndedCut[], slack: number, countMax: number): readonly EndedCut[] {
+  const times = timesOf(cuts)
   const spans = times.map(
     (_, at) => (times[at + 1] ?? Number.POSITIVE_INFINITY) - (times[at - 1] ?? Number.NEGATIVE_INFINITY),
   )
   const shortest = Math.min(...spans)
   const at = spans.indexOf(shortest)
   const dropped = cuts[at]
-  if (dropped === undefined || (shortest > slack && cuts.length <= ENDED_CUTS_MAX)) return cuts
+  if (dropped === undefined || (shortest > slack && cuts.length <= countMax)) return cuts
   const merged = cuts.map((cut, index) => (Math.abs(index - at) === 1 ? absorbing(cut, dropped) : cut))
-  return merged.toSpliced(at, 1)
+  return thinned(merged.toSpliced(at, 1), slack, countMax)
 }

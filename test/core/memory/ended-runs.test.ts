@@ -1,7 +1,7 @@
 /** The rule `ended` in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { ENDED_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
+import { CUTS_FOR_ABSENT_MAX, ENDED_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
@@ -25,7 +25,8 @@ const EXPIRED = 2 * KEEP_HEARTBEATS
 
 const cutsOf = ({ replica }: ReplicaBench): number[] => replica.membership.forgetting.endedCuts.times()
 const deployed = (node: ReplicaBench): ReplicaBench => restarted(node, checkpointOf(node))
-const isCutNote = (record: LogRecord): boolean => record.kind === 'memberNotes' && record.topic === 'endedCuts'
+const isCutNote = (record: LogRecord): boolean =>
+  record.kind === 'memberNotes' && ['endedCuts', 'returnCuts'].includes(record.topic)
 
 /** The two exchange heartbeats, and nothing else. That of `from` then no longer shows that it lacks writes of `node`. */
 function hear(node: ReplicaBench, from: ReplicaBench): void {
@@ -252,6 +253,79 @@ describe('deploys beside a dead member', () => {
       expect(cutsOf(node), node.name).toEqual([])
       expect(heldKeysOf(node), node.name).toEqual(['known'])
     }
+  })
+})
+
+describe('a hub of which one shop is always switched off', () => {
+  const SHIFTS = 6
+  const SHIFT_HEARTBEATS = 14
+
+  /** In each shift the hub creates a session, which expires during that shift. */
+  class Shifts {
+    hub: ReplicaBench
+    /** The first one is switched off. */
+    shops: readonly [ReplicaBench, ReplicaBench]
+    #count = 0
+
+    constructor(replica: Partial<ReplicaOptions> = {}) {
+      const options = { replica: { ...TINY_BACKLOG, ...replica } }
+      const [hub, one, two] = cluster(['hub', 'one', 'two'] as const, options)
+      this.hub = hub
+      this.shops = [one, two]
+      isolate(one, hub, two)
+    }
+
+    run(count: number, valueBytes = 10): void {
+      for (let shift = 0; shift < count; shift++) {
+        const [off, on] = this.shops
+        this.hub.writeAll([put(`brief/${this.#count++}`, valueBytes, 6_000)])
+        runHeartbeats(2, this.hub, on)
+        unlinkAll(this.hub, on)
+        const next = restarted(off, checkpointOf(off), this.hub.wallMs - off.wallMs)
+        linkAll(this.hub, next)
+        runHeartbeats(SHIFT_HEARTBEATS, this.hub, next)
+        this.shops = [on, next]
+      }
+    }
+  }
+
+  it('keeps the expired values of only a few shifts', () => {
+    const shifts = new Shifts()
+    shifts.run(SHIFTS)
+    const copiesMax = CUTS_FOR_ABSENT_MAX + 1
+    expect(heldKeysOf(shifts.hub).length).toBeLessThanOrEqual(copiesMax)
+  })
+
+  it('gives up their cuts before memory is short', () => {
+    const shifts = new Shifts({ memoryBytesMax: 100_000 })
+    shifts.run(3, 29_500)
+    expect(heldKeysOf(shifts.hub)).toEqual(['brief/1', 'brief/2'])
+  })
+
+  it.each([
+    ['keeps running', (hub: ReplicaBench) => hub],
+    ['restarts from its log', (hub: ReplicaBench) => restarted(hub, hub.records)],
+    ['restarts from a checkpoint', deployed],
+  ])('keeps what a third shop has renewed before a brief return, if the hub %s', (_, continued) => {
+    const shifts = new Shifts()
+    shifts.run(2)
+    const third = ReplicaBench.ready('third', { wallMs: shifts.hub.wallMs, replica: TINY_BACKLOG })
+    linkAll(shifts.hub, third)
+    runHeartbeats(4, shifts.hub, shifts.shops[1], third)
+    shifts.hub.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, shifts.hub, shifts.shops[1], third)
+    unlinkAll(shifts.hub, third)
+    third.write('session', undefined, 3_600_000)
+    runHeartbeats(EXPIRED, shifts.hub, shifts.shops[1])
+    runAlone(EXPIRED, third)
+    const next = deployed(third)
+    hear(shifts.hub, next)
+    runHeartbeats(1, shifts.hub, shifts.shops[1])
+    unlinkAll(shifts.hub, shifts.shops[1])
+    shifts.hub = continued(shifts.hub)
+    linkAll(shifts.hub, shifts.shops[1])
+    shifts.run(4)
+    expect(heldKeysOf(shifts.hub)).toContain('session')
   })
 })
 
