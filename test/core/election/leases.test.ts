@@ -229,3 +229,40 @@ it('keeps a resumed lease when the first save of the former node arrives late', 
   run(LEASE_MS / 2, a, b, c, d)
   expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['resumed', 'renewed']))
 })
+
+/** Cuts off a holder whose last save reaches only its own voter. Reconnects it once the call 90 at a has the lease. */
+function withStraySave(confirmed: string | undefined): ReturnType<typeof voters> {
+  const benches = voters()
+  const [a, b, c, d] = benches
+  const op = c.compete('job', LEASE_MS)
+  run(200, ...benches)
+  if (confirmed !== undefined) c.step({ kind: 'saveLease', op, value: Buffer.from(confirmed) })
+  run(200, ...benches)
+  isolate(c, a, b, d)
+  c.step({ kind: 'saveLease', op, value: Buffer.from('stray') })
+  c.sync()
+  c.sent = []
+  a.step({ kind: 'compete', op: 90, name: 'job', leaseMs: LEASE_MS })
+  run(LEASE_MS * 1.4, a, b, d)
+  run(LEASE_MS * 1.4, c)
+  c.sent = []
+  linkAll(...benches)
+  run(LEASE_MS, ...benches)
+  return benches
+}
+
+it.each(['confirmed', undefined])('keeps a lease when an unconfirmed save of its predecessor turns up: %s', (state) => {
+  const [a] = withStraySave(state)
+  expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['waiting', 'held', 'renewed']))
+})
+
+it('prefers the save of a holder to an unconfirmed one of its predecessor', () => {
+  const [a, b, c, d] = withStraySave('confirmed')
+  a.step({ kind: 'saveLease', op: 90, value: Buffer.from('later') })
+  run(200, a, b, c, d)
+  a.step({ kind: 'resign', op: 90 })
+  d.compete('job', LEASE_MS)
+  run(200, a, b, c, d)
+  const states = d.leaseEvents.flatMap(({ event }) => (event.kind === 'held' ? Buffer.from(event.state ?? []) : []))
+  expect(states.map(String)).toEqual(['later'])
+})

@@ -252,9 +252,11 @@ export class Candidate implements VoterCall {
 
   /**
    * Whether a later generation has saved this state, or another holder, which is possible only if clocks drift beyond
-   * the margin. A late first save of an earlier generation is harmless, since the client repeats it.
+   * the margin. A late first save of an earlier generation is harmless, since the client repeats it. So is a save of an
+   * earlier holder that the granting quorum lacked: it was never confirmed, and any save of this holder outranks it.
    */
   #isSupersededBy(state: LeaseState): boolean {
+    if (state.number < this.#token) return false
     const isOfEarlierGeneration = state.number === this.#promised && state.count <= this.#baseCount
     return isNewer(state, this.#state) && !isOfEarlierGeneration
   }
