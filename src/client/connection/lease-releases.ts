@@ -47,9 +47,18 @@ export class LeaseReleases {
     return calls.trouble === undefined ? waited : undefined
   }
 
-  /** A client that closes in the middle of a failover would otherwise leave its locks blocked. */
+  /**
+   * A client that closes in the middle of a failover would otherwise leave its locks blocked. It does not wait longer
+   * for a connected node, which has been sent the requests, and may hang.
+   */
   async untilSent(): Promise<void> {
-    await Promise.all(this.#waits)
+    if (this.#waits.size === 0) return
+    let cancel = (): void => {}
+    const late = new Promise<void>((resolve) => {
+      cancel = this.#timers.after(FAILOVER_MS, resolve)
+    })
+    await Promise.race([late, Promise.all(this.#waits)])
+    cancel()
   }
 
   /** The home connection resends the request by itself, but a detour fails it. If all fails, the lease expires. */

@@ -38,7 +38,7 @@ async function holder() {
     return time.advance(1)
   }
   await answer({ number: 1, kind: 'held', leftMs: LEASE_MS, token: 5, attempt: 7 })
-  return { time, node, sent, heard, handle, answer }
+  return { time, node, calls, leases, sent, heard, handle, answer }
 }
 
 it.each([
@@ -62,4 +62,16 @@ it.each([
   await answer({ number: 2, kind: 'lost' })
   await handle.resign()
   expect(sent).toEqual(requests)
+})
+
+it('delays `close` only briefly for a release that a hanging node does not answer', async () => {
+  const { time, calls, leases, handle } = await holder()
+  calls.ask = () => new Promise(() => {})
+  void handle.resign()
+  let isOver = false
+  void leases.untilReleased().then(() => {
+    isOver = true
+  })
+  await time.advance(600)
+  expect(isOver).toBe(true)
 })
