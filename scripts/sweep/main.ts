@@ -87,10 +87,10 @@ async function sweep(target: Target): Promise<void> {
   say(
     `${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; mean of all runs: ${means.join(', ')}`,
   )
-  for (const { seed, violation, counted } of tally.failed) {
+  for (const { seed, violation } of tally.failed) {
     if (violation === undefined) continue
     failures.push(
-      `${violation.id} is broken: ${violation.finding}\n  kind: ${KIND_TEXTS[kindOf(violation, counted)]}\n  ${replayOf(seed)}`,
+      `${violation.id} is broken: ${violation.finding}\n  kind: ${KIND_TEXTS[kindOf(violation)]}\n  ${replayOf(seed)}`,
     )
   }
   for (const { check, finding, seed } of tally.counted())

@@ -13,17 +13,26 @@ export type Group = 'full' | 'brisk' | 'recipe'
 const RATES: Readonly<Record<string, Readonly<Partial<Record<Group, number>>>>> = {
   'I3 wait': { full: 0.062, brisk: 0.105 },
   'I3 wait of the core': { full: 0.045, brisk: 0.157 },
+  'I10 repeats': { full: 0.003, brisk: 0.003 },
+  'I11 verdicts': { full: 0.001, brisk: 0.001 },
   'I12 wait': { full: 0.095, brisk: 0.046 },
-  'I14 bytes': { full: 0.057, brisk: 0.057 },
-  'I14 messages': { full: 0.019, brisk: 0.067 },
+  'I13 failing disks': { full: 0.003, brisk: 0.003 },
+  I14: { full: 0.035, brisk: 0.04, recipe: 0.035 },
+  'I14 bytes': { full: 0.06, brisk: 0.057 },
+  'I14 messages': { full: 0.022, brisk: 0.067 },
   'I29 wait for reads': { full: 0.065, brisk: 0.014 },
   'I29 wait for a lease': { full: 0.005, brisk: 0.034 },
   'I30 wait': { full: 0.007, brisk: 0.014 },
+  'I32 versions': { full: 0.006, brisk: 0.003 },
+  'I34 delay': { full: 0.005, brisk: 0.003 },
   'I45 wait for members': { full: 0.002, brisk: 0.014 },
   'I45 wait for staleness': { full: 0.002, brisk: 0.014 },
   'I45 wait for a stop': { full: 0.009, brisk: 0.014 },
   'I45 wait for a restart': { full: 0.026, brisk: 0.034 },
+  'I46 relapses': { full: 0.008, brisk: 0.02 },
   'I47 wait': { full: 0.002, brisk: 0.014 },
+  'I48 room': { full: 0.002 },
+  'I52 repeats': { full: 0.002, brisk: 0.002 },
 }
 
 /** Applies to the other checks. A release has at most about one finding of each. */

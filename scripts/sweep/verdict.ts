@@ -29,7 +29,6 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   agreedExpiryByFastestClock: 0.04,
   // Nearly 5 % of the runs stop a node during another fault: many of `combined`, `strict`, `older-peers` and the scenarios of sites.
   shutdownWithoutPeer: 0.057,
-  upkeepWhileIdle: 0.035,
   // `full-caches`, `sessions` and `combined` evict merged values on purpose, in about 2 % of all runs.
   evictedElement: 0.03,
   // The plans contain that command: a fifth of the runs of `elections` need it, and a few of `agreed`.

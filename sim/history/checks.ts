@@ -14,7 +14,7 @@ export type Kind = 'data' | 'guarantee' | 'counted'
 export const KIND_TEXTS: Readonly<Record<Kind, string>> = {
   data: 'final data is lost, revived or miscounted',
   guarantee: 'another guarantee or a bound is broken',
-  counted: 'internal or unpromised behaviour differs, which normally fails no run',
+  counted: 'internal or unpromised behaviour differs, which fails no run',
 }
 
 interface Row {
@@ -39,11 +39,16 @@ function measured(counter: string, usualMax: number): Row {
 export type Noticed =
   | 'I10 repeats'
   | 'I11 verdicts'
+  | 'I13 failing disks'
   | 'I14'
   | 'I17'
   | 'I24'
+  | 'I32 versions'
+  | 'I34 delay'
   | 'I36 waits'
+  | 'I46 relapses'
   | 'I47 spread'
+  | 'I48 room'
   | 'I52 repeats'
 
 export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof COUNTED>> = {
@@ -68,6 +73,7 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   I12: NAMED_GUARANTEE,
   'I12 wait': measured('ms until all nodes know that they agree', 9_000),
   I13: GUARANTEE,
+  'I13 failing disks': COUNTED,
   I14: COUNTED,
   'I14 bytes': measured('idle bytes in percent of their limit', 63),
   'I14 messages': measured('idle messages in percent of their limit', 60),
@@ -92,8 +98,10 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   'I30 wait': measured('ms until markers are removed', 10_000),
   I31: NAMED_DATA,
   I32: NAMED_GUARANTEE,
+  'I32 versions': COUNTED,
   I33: NAMED_GUARANTEE,
   I34: GUARANTEE,
+  'I34 delay': COUNTED,
   I35: GUARANTEE,
   I36: GUARANTEE,
   'I36 waits': COUNTED,
@@ -111,10 +119,12 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   'I45 wait for a stop': measured('ms until a node stops', 800),
   'I45 wait for a restart': measured('ms until a restarted node rejoins', 1_500),
   I46: GUARANTEE,
+  'I46 relapses': COUNTED,
   I47: GUARANTEE,
   'I47 spread': COUNTED,
   'I47 wait': measured('ms until shops are steadily fresh', 9_000),
   I48: GUARANTEE,
+  'I48 room': COUNTED,
   I49: DATA,
   I50: DATA,
   I51: GUARANTEE,
@@ -133,8 +143,7 @@ export interface CountedFinding {
 }
 
 /** The kind of a finding that has ended a run. The failure of a scenario's own program counts as a broken guarantee. */
-export function kindOf({ id, finding }: Broken, counted: readonly CountedFinding[]): Kind {
-  if (counted.some((one) => one.finding === finding)) return 'counted'
+export function kindOf({ id }: Broken): Kind {
   return CHECKS[id]?.kind ?? 'guarantee'
 }
 

@@ -14,11 +14,7 @@ const TEXTS = {
   touchOfLaggingMember:
     'a value expires despite a touch, because a node above its backlog budget collected it before the touch arrived',
   appliedAheadOfCommit: 'a node at its memory limit applies a transferred change before its version vector covers it',
-  garbageAwaitsConfirmation:
-    'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
-  garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
-  garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
-  garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
+  garbageBehindWrongClock: 'a cache refuses a write, because tombstones from a clock that is far ahead fill it',
   floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock has put its time ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
@@ -26,7 +22,6 @@ const TEXTS = {
     'a node exceeds its ceiling by the indexes of its own markers, because the plan gives markers even to small values',
   dataOfBothSides:
     'a node exceeds its memory bound for transfers, because it merges the data that both sides of a partition accepted',
-  backlogsInOneTransfer: 'a node shows a part of a transfer, because it lacks the memory for the backlogs of two shops',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
@@ -35,14 +30,8 @@ const TEXTS = {
     'a node shuts down with the only copy of a write, because a fault or a slow line kept every peer from confirming it in time',
   handOverToCrashedNode:
     'a node shuts down with the only copy of a write, because the peer that confirmed it has crashed',
-  logOfFailingDisk:
-    'a log exceeds its size limit, because it has quarantined files or may just have failed a checkpoint',
   deathAfterDisturbance:
     'a running node is declared dead, because it, its accuser or the way between them was just disturbed',
-  comparisonWithClockAhead:
-    'idle nodes compare their entries, because values have expired only on a node whose clock is far ahead',
-  upkeepWhileIdle:
-    'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   strandedByProgram:
@@ -59,7 +48,6 @@ const TEXTS = {
     'a node is unaware of a write made under its name, because its disk was replaced or a duplicate node made the write',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
-  eventBeyondCursor: 'a resumed watch repeats an event, because a node short of memory had sent it ahead of the cursor',
   deleteOfAbsentCacheKey: 'a watch misses a late delete of a cached key that it already knows to be absent',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
   floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',
@@ -67,7 +55,6 @@ const TEXTS = {
     'two nodes may hold a lease together, because the clocks of a holder and a voter drifted apart during it',
   leaseOfFormerCluster: 'a client may still hold a lease of a cluster whose nodes have all restarted without data',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
-  voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
   agreedPauseAfterClockAhead:
     'agreed calls pause for a minute, because a voter has believed a clock that was far ahead',
@@ -124,7 +111,6 @@ const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
   'garbageBehindWrongClock',
   'floorByClockAhead',
   'floorAfterBootClock',
-  'comparisonWithClockAhead',
   'delayHiddenByWrongClock',
   'refusalAfterWrongClock',
   'eventAfterClockReset',
@@ -144,7 +130,6 @@ export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
   lineTooSlow: 'Timely answers over any network',
   delayHiddenByWrongClock: 'it can be too low by their remaining error',
   agreedExpiryByFastestClock: 'A value can still expire early or late by the difference between them',
-  upkeepWhileIdle: 'idle nodes may still compact its entries',
   waitForFirstVoters: 'They are answered once the cluster [has voters]',
   agreedCallAfterCrash: 'Agreed calls can also fail just after a crash',
   agreedCallAtStoppingNode: 'or on a node that is stopping',

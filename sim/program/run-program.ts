@@ -4,7 +4,7 @@
 
 import type { SimLimits } from '../cluster/sim-limits.ts'
 import { isProcessFault } from '../faults/index.ts'
-import { endRun, PROGRAM_ENDS, Violation } from '../history/violation.ts'
+import { PROGRAM_ENDS, Violation } from '../history/violation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
 import { type RunWatch, Simulation } from '../run/simulation.ts'
@@ -99,14 +99,19 @@ export async function runProgram(
   return { result, error, clients, processes: log.processes, course: program.course }
 }
 
-/** In the run of a user's program, a counted finding is treated like any other finding of its invariant. */
+/** Counted findings fail only hearsay's own tests. */
 function judgingOf({ verdicts }: UserRun): RunWatch {
-  if (verdicts === undefined) return { counted: endRun }
+  if (verdicts === undefined) return { counted: endStrictRun }
   return {
     checkers: verdicts.checkers,
     excuses: (violation) => verdicts.excuses(violation),
-    counted: endRun,
+    counted: (violation) => verdicts.note(violation),
   }
+}
+
+/** I14 also counts the legitimate work of idle nodes, so only its rate says something. */
+function endStrictRun(violation: Violation, check: string): void {
+  if (check !== 'I14') throw violation
 }
 
 /** An error before the first `await` of the program counts as a rejection, too. */

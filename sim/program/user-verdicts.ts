@@ -40,6 +40,11 @@ export class UserVerdicts {
     return true
   }
 
+  /** A counted finding stops no checker, and changes nothing in the result, not even its `traceHash`. */
+  note({ id, finding }: Violation): void {
+    this.#scene?.world.tell?.(`${id} has noticed something that hearsay does not rule out: ${finding}`, undefined)
+  }
+
   #excuseOf({ id }: Invariant): string | undefined {
     if (id === PROGRAM_ENDS.id || id === NODES_KEEP_RUNNING.id) return undefined
     if (!GUARANTEED.has(id)) return 'it is no guarantee for every program'

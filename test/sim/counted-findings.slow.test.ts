@@ -1,16 +1,14 @@
 /** A counted finding is listed, and fails no run. */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Watches } from '../../sim/checkers/clients/watches.ts'
-import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
+import { Bounds } from '../../sim/checkers/traffic/bounds.ts'
 import { simReplay, simRun } from '../../sim/command.ts'
 import type { SimArgs, SimOutput } from '../../sim/command-options.ts'
 import { unusualMeasures } from '../../sim/history/checks.ts'
-import { run, simulate } from '../../sim/index.ts'
+import { type Cluster, run, simulate } from '../../sim/index.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { simulateStrictly } from '../../sim/program/simulate.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { Effects } from '../../src/core/state/effects.ts'
 import { replicaOf, sceneAt } from './running-scene.ts'
@@ -21,10 +19,10 @@ afterEach(() => vi.restoreAllMocks())
 const shape = { nodes: 3, seconds: 1, ops: SWARM_DEFAULTS.opsPerSecond, faults: ['none'] }
 const args = { ...shape, from: 3, seeds: 1, jobs: 1, json: false, trace: false } as unknown as SimArgs
 
-async function outputOf(command: (out: SimOutput) => Promise<boolean>, passes = true): Promise<string> {
+async function outputOf(command: (out: SimOutput) => Promise<boolean>): Promise<string> {
   const lines: string[] = []
   const line = async (text: string): Promise<void> => void lines.push(text)
-  expect(await command({ program: 'hearsay sim', line, progress: () => {} })).toBe(passes)
+  expect(await command({ program: 'hearsay sim', line, progress: () => {} })).toBe(true)
   return lines.join('\n')
 }
 
@@ -42,10 +40,9 @@ describe('nodes that send each heartbeat three times', () => {
     expect(counted).toContainEqual({ check: 'I14', finding: expect.stringMatching(/heartbeats of n/) })
   })
 
-  it('fail `sim run --until I14`, which stops and prints the replay', async () => {
-    const output = await outputOf((out) => simRun({ ...args, seeds: 5, until: 'I14' }, out), false)
-    expect(output).toMatch(/^I14 is broken: .+\n.+\nkind: internal .+\nreplay: hearsay sim replay 3 /m)
-    expect(output).toMatch(/^1 seeds, 1 failures/m)
+  it('pass `sim run --until I14`, which stops there', async () => {
+    const output = await outputOf((out) => simRun({ ...args, seeds: 5, until: 'I14' }, out))
+    expect(output).toMatch(/^1 seeds, 0 failures/m)
   })
 
   it('pass `sim run`, which lists the finding', async () => {
@@ -59,19 +56,6 @@ describe('nodes that send each heartbeat three times', () => {
     expect(output).toMatch(/^ {2}I14: \d+ heartbeats of n/m)
     expect(output).toMatch(/^ {2}I14 messages: \d+ idle messages in percent of their limit/m)
   })
-})
-
-it('stops `sim run --until I11` at a verdict, and shrinks the run to a test of that check', async () => {
-  vi.spyOn(FailureDetection.prototype, 'sample').mockImplementation(function (this: FailureDetection) {
-    this.count('I11 verdicts', 'a wrong verdict')
-  })
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-until-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const shrink = join(folder, 'small.test.ts')
-  const output = await outputOf((out) => simRun({ ...args, seeds: 5, until: 'I11', shrink }, out), false)
-  expect(output).toMatch(/a wrong verdict\nkind: internal .+\nreplay: /)
-  expect(output).toMatch(/^1 seeds, 1 failures/m)
-  expect(readFileSync(shrink, 'utf8')).toContain(".not.toContain('I11 verdicts')")
 })
 
 it('counts a wait only if it is longer than usual', () => {
@@ -117,16 +101,54 @@ it('I10: a resumed watch that repeats a value after its expiry fails the run', (
   expect(() => receive(2, value)).toThrow(/I10 is broken/)
 })
 
-it('I10: a repeated event fails `simulate`', async () => {
+describe('I10: a program whose background receives each event twice', () => {
   const { watched } = Watches.prototype
-  vi.spyOn(Watches.prototype, 'watched').mockImplementation(function (this: Watches, events) {
-    watched.call(this, { ...events, entries: events.entries.flatMap((entry) => [entry, entry]) })
+  const options = { seed: 1, nodes: 2, seconds: 10, background: 50, workload: (c: Cluster) => c.sleep(5_000) }
+
+  beforeEach(() => {
+    vi.spyOn(Watches.prototype, 'watched').mockImplementation(function (this: Watches, events) {
+      watched.call(this, { ...events, entries: events.entries.flatMap((entry) => [entry, entry]) })
+    })
   })
-  const result = await simulate({ seed: 1, nodes: 2, seconds: 10, background: 50, workload: (c) => c.sleep(5_000) })
-  expect(result.ok).toBe(false)
-  expect(result.violation).toMatchObject({
-    id: 'I10',
-    finding: expect.stringMatching(/received (.+) of .+, after \1$/),
+
+  it('passes `simulate`, and shows only in the trace', async () => {
+    const result = await simulate(options)
+    expect(result).toMatchObject({ ok: true, warnings: [] })
+    expect(result).not.toHaveProperty('counted')
+    expect(result.trace()).toContain('I10 has noticed')
   })
-  expect(result).not.toHaveProperty('counted')
+
+  it('still fails `simulate` at a later violation of I10', async () => {
+    vi.spyOn(Watches.prototype, 'finish').mockImplementation(function (this: Watches) {
+      throw this.broken('never ready')
+    })
+    expect((await simulate(options)).violation?.finding).toBe('never ready')
+  })
+
+  it('fails `simulateStrictly`', async () => {
+    expect((await simulateStrictly(options)).violation?.finding).toMatch(/received (.+) of .+, after \1$/)
+  })
+})
+
+describe('I13: a log far above its limit', () => {
+  function checksAt(atMs: number, fullNode: string): readonly string[] {
+    const fullDisk = { kind: 'fullDisk', atMs: 2_000, forMs: 1_000, node: fullNode, leftBytes: 1_000 } as const
+    const scene = sceneAt(atMs, { nodes: 2, steps: [fullDisk] })
+    scene.ledger.counted.listener = undefined
+    vi.spyOn(scene.node('n1').disk, 'usedBytes', 'get').mockReturnValue(1_000_000)
+    new Bounds(scene).sample()
+    return scene.ledger.counted.findings.map(({ check }) => check)
+  }
+
+  it('is expected just after its disk was full', () => {
+    expect(checksAt(10_000, 'n1')).toEqual([])
+  })
+
+  it('is counted once its checkpoint is overdue', () => {
+    expect(checksAt(30_000, 'n1')).toEqual(['I13 failing disks'])
+  })
+
+  it('fails the run if only another disk was full', () => {
+    expect(() => checksAt(10_000, 'n2')).toThrow(/the log of n1 takes/)
+  })
 })

@@ -1,4 +1,4 @@
-/** Garbage that is never collected fails a run, also without a listener for counted findings. */
+/** Garbage that is never collected fails a run, and an early collection that does not happen is counted. */
 
 import { readFileSync } from 'node:fs'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -25,8 +25,8 @@ it('I34: nodes keep garbage above their budget', () => {
   vi.spyOn(Store.prototype, 'startCollecting').mockImplementation(() => {})
   vi.spyOn(BacklogBound.prototype, 'stepped').mockImplementation(() => {})
   const plan = parsePlan(readFileSync(new URL('../../sim/mutants/plans/never-early.json', import.meta.url), 'utf8'))
-  const { violation } = runPlan(plan, { checkers: [(scene) => new BacklogBound(scene)] })
-  expect(violation?.finding).toMatch(/still keeps the ended/)
+  const { counted } = runPlan(plan, { checkers: [(scene) => new BacklogBound(scene)] })
+  expect(counted).toContainEqual({ check: 'I34 delay', finding: expect.stringMatching(/still keeps/) })
 })
 
 it('I30: nodes keep the marker of a deleted value', () => {

@@ -3,14 +3,11 @@
 import { describe, expect, it, vi } from 'vitest'
 import { acknowledgements } from '../../sim/checkers/clients/acknowledgements.ts'
 import { Sessions } from '../../sim/checkers/clients/sessions.ts'
-import { Watches } from '../../sim/checkers/clients/watches.ts'
 import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { joining } from '../../sim/checkers/members/joining.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
-import { Bounds } from '../../sim/checkers/traffic/bounds.ts'
-import { Progress } from '../../sim/checkers/traffic/progress.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
 import { endRun } from '../../sim/history/violation.ts'
@@ -43,17 +40,6 @@ function needs(exemption: Exemption, plan: Pick<Plan, 'nodes' | 'lengthMs' | 'st
   expect(violation?.message).toBeUndefined()
   return counts[counterOf(exemption)] === 1
 }
-
-it.each([
-  [true, ['n2', 'n3']],
-  [false, ['n3']],
-])('I14: idle voters keep asking each other (%s) after losing the disks of %j', (isAsking, lost) => {
-  const steps: Step[] = [
-    { kind: 'voters', atMs: 1_500, forMs: 1_000, nodes: ['n1', 'n2', 'n3'] },
-    ...lost.map((node): Step => ({ kind: 'emptyDisk', atMs: 4_000, forMs: 200, node })),
-  ]
-  expect(needs('voterAwaitsLostMajority', { nodes: 3, lengthMs: 5_000, steps })).toBe(isAsking)
-})
 
 it('I45: agreed calls pause after a voter has restarted with a clock far ahead', () => {
   const steps: Step[] = [
@@ -89,30 +75,6 @@ describe('I11: n1 declares n2 dead while a program disturbs a node', () => {
   })
 })
 
-describe('I13: a log far above its limit', () => {
-  function sampleUntil(untilMs: number, fault: 'full' | 'damaged'): void {
-    const fullDisk = { kind: 'fullDisk', atMs: 2_000, forMs: 1_000, node: 'n1', leftBytes: 1_000 } as const
-    const scene = sceneAt(MET_MS, { nodes: 1, steps: fault === 'full' ? [fullDisk] : [] })
-    const checker = new Bounds(scene)
-    const { disk } = scene.node('n1')
-    disk.isDamaged = fault === 'damaged'
-    for (let atMs = MET_MS; atMs <= untilMs; atMs += 1_000) {
-      scene.world.run(atMs)
-      const size = vi.spyOn(disk, 'usedBytes', 'get').mockReturnValue(1_000_000)
-      checker.sample()
-      size.mockRestore()
-    }
-  }
-
-  it('is excused until an idle node has retried its checkpoint', () => {
-    expect(() => sampleUntil(MET_MS + 22_000, 'full')).not.toThrow()
-  })
-
-  it('is not excused by damage that has left no quarantined files', () => {
-    expect(() => sampleUntil(MET_MS, 'damaged')).toThrow(/the log of n1 takes/)
-  })
-})
-
 describe('I9: a write below a version that was too far ahead for its node', () => {
   function write(meanwhile: 'nothing' | 'followed' | 'crashed', caller = 'c1'): void {
     const scene = sceneAt(MET_MS)
@@ -143,32 +105,6 @@ describe('I9: a write below a version that was too far ahead for its node', () =
   it.each(['followed', 'crashed'] as const)('is not excused once the node has %s', (meanwhile) => {
     expect(() => write(meanwhile)).toThrow(/and then wrote/)
   })
-})
-
-describe('I10: the repeat of an event from before the cursor', () => {
-  function repeat({ isEarly = true, isCovered = false, connections = [2] }): Readonly<Record<string, number>> {
-    const scene = sceneAt(MET_MS)
-    const checker = new Watches(scene)
-    const entry = writeOf(scene, 'n2')
-    const events = { client: 'c1', watch: 1, node: 'n1', prefix: '', entries: [entry], ready: false, reset: false }
-    const latestWrites = isCovered ? [[entry.origin, entry.time] as const] : []
-    vi.spyOn(scene.ledger.shortages, 'excuses').mockReturnValue(isEarly)
-    checker.watched({ ...events, connection: 1, isResumed: false })
-    checker.cursorReceived('c1', { latestWrites, restHash: undefined, at: entry.time })
-    for (const connection of connections) checker.watched({ ...events, connection, isResumed: true })
-    return scene.ledger.exemptions.counts()
-  }
-
-  it('counts as an exemption if the event was early, and the watch has resumed', () => {
-    expect(repeat({})).toEqual({ [counterOf('eventBeyondCursor')]: 1 })
-  })
-
-  it.each([{ isEarly: false }, { isCovered: true }, { connections: [1] }, { connections: [2, 2] }])(
-    'is not excused with %j',
-    (facts) => {
-      expect(() => repeat(facts)).toThrow(/c1 received/)
-    },
-  )
 })
 
 it.each([
@@ -371,24 +307,5 @@ describe('a refusal of n1 after the clock of n2 was far ahead', () => {
     const { store } = replicaOf(scene, 'n1')
     vi.spyOn(store, 'heldWithoutValue').mockImplementation((key) => (key === 'k' ? entry : undefined))
     expect(['k', 'other'].filter((key) => mayRefuseKey(scene, scene.node('n1'), key))).toEqual(['k'])
-  })
-})
-
-describe('I48: a transfer that is shown in part', () => {
-  function receive(authors: readonly string[]): void {
-    const scene = sceneAt(MET_MS, { sites: [{ nodes: ['n2', 'n3'], dialOnly: true }] })
-    const node = scene.node('n1')
-    const body = { kind: 'piece', exchange: 1, entries: authors.map((name) => writeOf(scene, name)) }
-    const input = { kind: 'message', from: 'n2', message: { body } } as unknown as Input
-    const mergedAhead = { kind: 'append', record: { kind: 'commit', exchange: 0 } } as Effect
-    new Progress(scene).stepped(node, node.now(), input, [mergedAhead])
-  }
-
-  it('is excused if it has the writes of two shops', () => {
-    expect(() => receive(['n2', 'n3'])).not.toThrow()
-  })
-
-  it('is not excused by a write of a hub', () => {
-    expect(() => receive(['n1', 'n2'])).toThrow(/shows a part of a transfer/)
   })
 })

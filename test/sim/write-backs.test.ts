@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest'
 import { AgreedHistory, type Call, type CallEnd } from '../../sim/checkers/values/agreed-history.ts'
 import { WriteBacks } from '../../sim/checkers/values/write-backs.ts'
-import { SMALL_LIMITS } from '../../sim/cluster/sim-limits.ts'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'
 import type { Scene } from '../../sim/oracle/checker.ts'
 import { Ledger } from '../../sim/oracle/ledger.ts'
@@ -20,17 +19,17 @@ describe('a write-back', () => {
   const replica = { coverage: { versionVector: new VersionVector([[ORIGIN, VALUE.time]]) } }
   const coordinator = { name: 'n1', host: { replica } } as SimNode
 
-  function newWriteBacks(aheadMostMs = 0): WriteBacks {
-    const ledger = new Ledger()
+  let ledger: Ledger
+
+  function newWriteBacks(): WriteBacks {
+    ledger = new Ledger()
     ledger.voters.add('n2')
-    ledger.exemptions.wasWrongClockBelieved = () => aheadMostMs > 0
-    const machines: readonly SimNode[] = [{ clock: { aheadMostMs, machineBehindMostMs: 0 } } as SimNode]
-    return new WriteBacks({ ledger, machines, limits: SMALL_LIMITS } as Scene)
+    return new WriteBacks({ ledger } as Scene)
   }
 
   /** Requests one range of each key after the other. Only the first is never released. */
-  function afterRanges(keys: readonly string[], aheadMostMs = 0): WriteBacks {
-    const writeBacks = newWriteBacks(aheadMostMs)
+  function afterRanges(keys: readonly string[]): WriteBacks {
+    const writeBacks = newWriteBacks()
     for (const [attempt, key] of keys.entries()) {
       writeBacks.sent('n1', 'n2', { kind: 'ask', key, attempt, begin: (attempt + 1) * RANGE_LENGTH })
       if (attempt > 0) writeBacks.received('n2', { kind: 'release', key, attempt })
@@ -44,47 +43,43 @@ describe('a write-back', () => {
     return writeBacks
   }
 
-  function isAccepted(writeBacks: WriteBacks): boolean {
-    return writeBacks.findingOf(coordinator, WRITE_BACK, [VALUE]) === undefined
+  /** Returns the counted checks that have a finding. */
+  function check(writeBacks: WriteBacks): readonly string[] {
+    writeBacks.check({ id: 'I32', rule: '' }, coordinator, WRITE_BACK, [VALUE])
+    return ledger.counted.findings.map(({ check }) => check)
   }
 
-  it('may follow an interrupted range of its key', () => {
-    expect(isAccepted(afterRanges([KEY, KEY]))).toBe(true)
-  })
-
-  it.each([
-    [true, ['release', 'ask']],
-    [false, ['ask', 'release']],
-  ] as const)('is accepted (%s) after a range whose messages have arrived in the order %j', (isExpected, kinds) => {
+  function afterMessages(kinds: readonly ('ask' | 'release')[]): WriteBacks {
     const writeBacks = newWriteBacks()
     const range = { key: KEY, attempt: 0, begin: RANGE_LENGTH }
     writeBacks.sent('n1', 'n2', { kind: 'ask', ...range })
     for (const kind of kinds) writeBacks.received('n2', { kind, ...range })
     writeBacks.sent('n1', 'n2', { kind: 'ask', key: KEY, attempt: 1, begin: WRITE_BACK.time })
-    expect(isAccepted(writeBacks)).toBe(isExpected)
+    return writeBacks
+  }
+
+  it('may follow an interrupted range of its key', () => {
+    expect(check(afterRanges([KEY, KEY]))).toEqual([])
   })
 
-  it('must not follow an interrupted range of another key', () => {
-    expect(isAccepted(afterRanges(['other', 'second', KEY]))).toBe(false)
+  it('may follow a range whose release has overtaken its request', () => {
+    expect(check(afterMessages(['release', 'ask']))).toEqual([])
   })
 
-  it('may follow one once the voter can have forgotten its key', () => {
-    expect(isAccepted(afterRanges(['other', 'second', 'third', KEY]))).toBe(true)
+  it('must not follow a range that was released', () => {
+    expect(() => check(afterMessages(['ask', 'release']))).toThrow(/under a new version/)
   })
 
-  it.each([
-    [true, 120_000],
-    [false, 3_000],
-  ])('may follow one (%s) if a clock was ahead by %i ms', (mayFollow, aheadMs) => {
-    expect(isAccepted(afterRanges(['other', 'second', KEY], aheadMs))).toBe(mayFollow)
+  it('is counted after an interrupted range of another key', () => {
+    expect(check(afterRanges(['other', 'second', KEY]))).toEqual(['I32 versions'])
   })
 
   it('may follow the restart of a voter', () => {
-    expect(isAccepted(afterRestartOf('n2'))).toBe(true)
+    expect(check(afterRestartOf('n2'))).toEqual([])
   })
 
   it('must not follow the restart of another node', () => {
-    expect(isAccepted(afterRestartOf('n4'))).toBe(false)
+    expect(() => check(afterRestartOf('n4'))).toThrow(/under a new version/)
   })
 })
 

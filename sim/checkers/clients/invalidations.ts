@@ -17,8 +17,6 @@ interface CacheState {
   awaitsReady: boolean
   /** Key → the version that the client read before it opened the watch, until the next event of the key. */
   existing: Map<string, Version>
-  /** The watch may have continued from a cursor since it read them. */
-  hasResumed: boolean
   /** Key → the consecutive rounds on this connection in which the node has shown another value than the cache. */
   readonly staleRounds: Map<string, number>
 }
@@ -36,13 +34,11 @@ export class Invalidations extends SceneChecker implements Checker {
     const cache = getOrInsert(this.#caches, client, () => ({
       awaitsReady: true,
       existing: new Map(),
-      hasResumed: false,
       staleRounds: new Map(),
     }))
     switch (event.type) {
       case 'opened':
         cache.awaitsReady = true
-        cache.hasResumed = false
         cache.existing = new Map(event.existing.map(({ key, version }) => [key, version]))
         return
       case 'reset':
@@ -51,14 +47,10 @@ export class Invalidations extends SceneChecker implements Checker {
         cache.existing.clear()
         return
       case 'ready':
-        cache.awaitsReady = false
-        return
       case 'resumed':
         cache.awaitsReady = false
-        cache.hasResumed = true
         return
       case 'connected':
-        cache.hasResumed = true
         cache.staleRounds.clear()
         return
       case 'compared':
@@ -88,15 +80,13 @@ export class Invalidations extends SceneChecker implements Checker {
       this.#finding ??= `${client} keeps ${show(cached)} of ${key} in its cache, although its node shows ${show(stored)}`
   }
 
-  #isExisting({ existing, hasResumed }: CacheState, key: string, version: Version): boolean {
+  #isExisting({ existing }: CacheState, key: string, version: Version): boolean {
     const { ledger } = this.scene
     const read = existing.get(key)
     if (read === undefined || compareVersions(read, version) !== 0) return false
     // A touch, or a late change of a merged value, keeps the version.
     const write = ledger.writeAt(version)
-    if (isMerged(this.scene, key) || (write !== undefined && ledger.touchesOf(write).length > 0)) return false
-    // A cursor is a version vector, so a watch that resumes repeats an entry that its node held ahead of the vector.
-    return !this.isExempt('appliedAheadOfCommit', hasResumed && ledger.shortages.excuses(version))
+    return !isMerged(this.scene, key) && (write === undefined || ledger.touchesOf(write).length === 0)
   }
 }
 

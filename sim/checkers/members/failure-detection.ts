@@ -55,8 +55,6 @@ export class FailureDetection extends SceneChecker implements Checker {
   readonly #disturbances = faultsOf(this.scene.plan).filter((fault) => !isTolerated(fault))
   /** Node → its current state (down, joining, serving or paused) and when that state began. */
   readonly #since = new Map<SimNode, { readonly state: string; readonly ms: number }>()
-  /** A node and a member → when that node first knew of the member. */
-  readonly #metMs = new Map<string, number>()
   /** A node of a mesh and a peer → since when every sample has found a working link between them. */
   #linkedMs = new Map<string, number>()
   /** How many members each process has declared dead by itself. */
@@ -109,8 +107,7 @@ export class FailureDetection extends SceneChecker implements Checker {
             `${name} and ${node.name} ran undisturbed for ${ms} ms, but ${name} is ${status} to ${node.name}`,
           )
         const downMs = this.#isDown(name) ? Math.min(this.#msInState(name), this.#msInState(node.name)) : 0
-        const unnoticedMs = Math.min(downMs, this.#noteMember(node, name))
-        if (unnoticedMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
+        if (downMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
           this.count('I11 verdicts', `${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
       }
     }
@@ -150,15 +147,6 @@ export class FailureDetection extends SceneChecker implements Checker {
     const side = partOf(this.#partition, node.name)
     const hasHub = side.some((member) => !isShop(this.scene.plan.sites, member))
     return side.includes(name) && hasHub && !this.#wasLineSlow
-  }
-
-  /** Returns for how long the node has known of the member, ms. After two clusters merge, that is less than its uptime. */
-  #noteMember(node: SimNode, name: string): number {
-    const { nowMs } = this.scene.world
-    const pair = `${node.name} ${name}`
-    const metMs = this.#metMs.get(pair) ?? nowMs
-    this.#metMs.set(pair, metMs)
-    return nowMs - metMs
   }
 
   #isDown(name: string): boolean {

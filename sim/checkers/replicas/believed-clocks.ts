@@ -2,6 +2,8 @@
  * I46: one wrong clock does no harm. A node believes a jump only if no member contradicts it, and a clock that is ahead
  * at its start only if it has heard from fewer than two members. One member cannot make it give up a correct clock. Values
  * expire by the hybrid clock, which is therefore never ahead of all clocks that were believed.
+ *
+ * Logs and peers keep a time that was believed earlier, so it is only counted if a node returns to that lead.
  */
 
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
@@ -41,24 +43,11 @@ export class BelievedClocks extends SceneChecker implements Checker {
     'a node does not believe a wrong clock that the members contradict, and no hybrid clock is ahead of all clocks that were believed'
   readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp', 'resetClock'] }
   readonly #processes = new WeakMap<object, Process>()
-  /** Node → the greatest lead that it had believed before this step. Its log and its peers may still have that time. */
-  readonly #formerLeadMs = new Map<SimNode, number>()
-  /** Node → its hybrid clock at its latest step, and at its latest crash, in Unix ms. The next run starts from the latter. */
-  readonly #hybridMs = new Map<SimNode, number>()
-  readonly #loggedMs = new Map<SimNode, number>()
-  /** Node that has not served since its log was emptied → the greatest lead that it may have learned again since then. */
-  readonly #relearnedLeadMs = new Map<SimNode, number>()
+  /** The greatest lead that a node had believed before this step, or that its hybrid clock had. */
+  #formerLeadMs = 0
 
-  diskReplaced(node: SimNode): void {
-    this.#relearnedLeadMs.delete(node)
-    if (this.scene.ledger.recordsOf(node.name).length > 0) return
-    this.#hybridMs.delete(node)
-    this.#relearnedLeadMs.set(node, 0)
-  }
-
-  crashed(node: SimNode): void {
-    this.#formerLeadMs.set(node, node.clock.aheadMostMs)
-    this.#loggedMs.set(node, this.#hybridMs.get(node) ?? 0)
+  crashed({ clock }: SimNode): void {
+    this.#formerLeadMs = Math.max(this.#formerLeadMs, clock.aheadMostMs)
   }
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
@@ -77,10 +66,6 @@ export class BelievedClocks extends SceneChecker implements Checker {
     )
     if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
     process.steppedMs = world.nowMs
-    this.#hybridMs.set(node, unixMsFromHlc(node.host.replica.state.clock.last))
-    const relearnedMs = this.#relearnedLeadMs.get(node)
-    if (relearnedMs !== undefined)
-      this.#relearnedLeadMs.set(node, Math.max(relearnedMs, latestHeardMs(node) - SIM_EPOCH_MS - world.nowMs))
     const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
     const isNearlyRight = Math.abs(offMs) <= EARLY_MS_MAX && Math.abs(node.clock.offMs) <= EARLY_MS_MAX
     if (isNearlyRight) process.startingOffMs = offMs
@@ -88,9 +73,8 @@ export class BelievedClocks extends SceneChecker implements Checker {
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
-      this.#relearnedLeadMs.delete(node)
-      if (effects.some(isClockReset)) this.#loggedMs.delete(node)
-      this.#formerLeadMs.set(node, node.clock.aheadMostMs)
+      const hybridLeadMs = unixMsFromHlc(node.host.replica.state.clock.last) - SIM_EPOCH_MS - world.nowMs
+      this.#formerLeadMs = Math.max(this.#formerLeadMs, node.clock.aheadMostMs, hybridLeadMs)
     }
     if (input.kind === 'message') noteHeard(process, input.from, input.message.heartbeat, world.nowMs)
     else if (input.kind === 'linkUp') noteHeard(process, input.peer, input.heartbeat, world.nowMs)
@@ -122,19 +106,11 @@ export class BelievedClocks extends SceneChecker implements Checker {
     if (witnesses.length < (isStart ? 2 : 1)) return
     const others = this.scene.machines.filter((other) => other !== node).map(({ clock }) => clock)
     const supportedMs = Math.max(0, ...others.flatMap((clock) => [clock.aheadMostMs, clock.machineAheadMostMs]))
-    const isTooFarAhead = jumpMs > 0 && offMs > Math.max(supportedMs, this.#reachedLeadMs(node)) + EARLY_MS_MAX
+    const isTooFarAhead = jumpMs > 0 && offMs > supportedMs + EARLY_MS_MAX
     const areOthersRight = others.every((clock) => clock.machineBehindMostMs < BACK_MS_MIN / 4)
     const isTooFarBack = !isStart && jumpMs < 0 && offMs < -BACK_MS_MIN && areOthersRight
-    if (isTooFarAhead || isTooFarBack) throw this.broken(by)
-  }
-
-  /** How far the members or the node's own log have already followed a clock that was believed earlier. */
-  #reachedLeadMs(node: SimNode): number {
-    const others = this.scene.nodes.filter((other) => other !== node)
-    const othersMs = Math.max(...others.map((other) => other.readMs()), latestHeardMs(node))
-    const reachedMs = Math.max(othersMs, this.#loggedMs.get(node) ?? 0)
-    const formerLeadMs = this.#relearnedLeadMs.get(node) ?? this.#formerLeadMs.get(node) ?? 0
-    return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, formerLeadMs)
+    if (isTooFarAhead && offMs <= this.#formerLeadMs + EARLY_MS_MAX) this.count('I46 relapses', by)
+    else if (isTooFarAhead || isTooFarBack) throw this.broken(by)
   }
 
   #witnessesOf({ host, clock }: SimNode, { heard, resumedMs }: Process): readonly string[] {
@@ -144,12 +120,6 @@ export class BelievedClocks extends SceneChecker implements Checker {
       atMs > sinceMs && (host?.replica.members.get(name)?.knownMs ?? Number.POSITIVE_INFINITY) <= clock.monoMsAt(atMs)
     return [...heard].filter(([name, { atMs }]) => isWitness(name, atMs)).map(([name]) => name)
   }
-}
-
-/** The latest timestamp in the heartbeats that the node has received, in Unix ms. */
-function latestHeardMs({ host }: SimNode): number {
-  const members = [...(host?.replica.members.values() ?? [])]
-  return Math.max(...members.map(({ heartbeat }) => unixMsFromHlc(heartbeat.closedTime)))
 }
 
 function noteHeard({ heard }: Process, peer: string, heartbeat: Heartbeat, atMs: number): void {

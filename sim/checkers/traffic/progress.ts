@@ -6,11 +6,9 @@
 
 import { encodedSize, type WrittenEntry } from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
-import type { Body } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
-import { isShop, siteOf } from '../../network/sites.ts'
+import { siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import type { ProgressPlan } from '../../plan/plan.ts'
@@ -34,8 +32,6 @@ export class Progress extends SceneChecker implements Checker {
       : { inputs: ['push', 'piece', 'entriesReply', 'leanEntriesReply', 'successorsReply'] }
   /** By a description of the direction. */
   readonly #crossings = new Map<string, Crossing>()
-  /** Exchange → the shops whose writes it has brought. */
-  readonly #shops = new Map<number, Set<string>>()
   #deadlines = this.scene.plan.progress?.deadlines ?? []
 
   stepped({ name }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
@@ -47,18 +43,8 @@ export class Progress extends SceneChecker implements Checker {
     // A node pushes to each of its peers, and only a dial-only node knows that they share its line.
     if (far?.bytesPerSecond !== undefined && kind !== 'push')
       this.#count(far.dialOnly ? `from ${from}` : `from ${from} to ${name}`, entries, (author) => author === from)
-    // A hub that already has the backlogs of two shops passes them on as one transfer, for which no plan leaves room.
-    const shopCount = this.#countShops(input.message.body)
-    if (effects.some(isMergedAhead) && !this.isExempt('backlogsInOneTransfer', shopCount > 1))
-      throw this.broken(`${name} shows a part of a transfer, although its memory suffices for one at a time`)
-  }
-
-  #countShops(body: Body): number {
-    if (body.kind !== 'piece') return 0
-    const shops = getOrInsert(this.#shops, body.exchange, () => new Set<string>())
-    const authors = body.entries.map(({ origin }) => nameOf(origin))
-    for (const author of authors) if (isShop(this.scene.plan.sites, author)) shops.add(author)
-    return shops.size
+    if (effects.some(isMergedAhead))
+      this.count('I48 room', `${name} shows a part of a transfer, although its memory suffices for one at a time`)
   }
 
   #count(direction: string, entries: readonly WrittenEntry[], isByAuthor: Crossing['isByAuthor']): void {

@@ -156,8 +156,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     const versions = former.filter(({ renews }) => renews === undefined)
     const writers = this.#keys.callsOf(entry.key).filter(({ change }) => textOf(change) === text)
     if (versions.length < writers.length) return
-    const finding = this.#writeBacks.findingOf(node, entry, former)
-    if (finding !== undefined) throw this.broken(finding)
+    this.#writeBacks.check(this, node, entry, former)
   }
 
   /** A user's program can also get a second list by erasing all nodes that know the first. */

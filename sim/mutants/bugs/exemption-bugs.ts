@@ -147,6 +147,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'death-takes-bystander',
     checker: 'I11',
+    countedBy: 'I11 verdicts',
     text: 'A node that finds one member dead silently marks its healthy peers as dead too.',
     file: DETECTOR,
     find: VERDICT,
@@ -155,6 +156,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'slow-line-blamed-on-all',
     checker: 'I11',
+    countedBy: 'I11 verdicts',
     text: 'A node with a slow line to one peer declares the peers on its fast lines dead.',
     file: DETECTOR,
     find: 'this.#indirectProbes.tick(now.monoMs);',
@@ -194,6 +196,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'relay-beside-slow-line',
     checker: 'I47',
+    countedBy: 'I47 spread',
     text: 'A hub forwards no pushes between shops on fast lines, while a third shop has a slow line.',
     file: 'src/core/broadcast/broadcast.ts',
     find: 'routes.served.size === 0',
@@ -228,6 +231,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'no-checkpoint-after-full-disk',
     checker: 'I13',
+    countedBy: 'I13 failing disks',
     text: 'A node whose disk has once been full writes no more checkpoints.',
     file: 'src/storage/checkpoint/checkpoint-schedule.ts',
     find: 'if (live >= usableBytes)',
@@ -236,6 +240,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'log-stays-large-after-fault',
     checker: 'I13',
+    countedBy: 'I13 failing disks',
     text: 'A log that has outgrown its limit just after a full disk never shrinks again.',
     file: 'src/storage/checkpoint/checkpoint-schedule.ts',
     find: 'if (live >= usableBytes)',

@@ -4,6 +4,8 @@
  * JavaScript, so the sources need no hooks for them.
  */
 
+import type { Noticed } from '../../history/checks.ts'
+
 /** One replacement in one file. */
 export interface Patch {
   /** The source file, such as `src/core/replica.ts`. */
@@ -18,6 +20,8 @@ export interface Mutant extends Patch {
   readonly id: string
   /** The checker that must find it, such as `I7`. */
   readonly checker: string
+  /** The counted part of that checker that may find it. The findings of its other counted parts are ignored. */
+  readonly countedBy?: Noticed
   /** Describes the bug in one sentence. */
   readonly text: string
   /** The name of the rule that it breaks, if the README of its folder names rules. */

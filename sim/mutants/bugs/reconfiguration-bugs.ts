@@ -59,6 +59,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
     ...SMOOTH,
     id: 'voter-stops-with-seat',
+    countedBy: 'I36 waits',
     rule: 'depart',
     text: 'A voter stops without waiting for the hand-over of its seat.',
     file: 'src/core/lifecycle/shutdown.ts',
@@ -68,6 +69,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
     ...SMOOTH,
     id: 'voter-leaves-with-seat',
+    countedBy: 'I36 waits',
     rule: 'depart',
     text: 'A voter leaves the cluster without handing over its seat.',
     file: 'src/core/lifecycle/leave.ts',
@@ -78,6 +80,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
     ...SMOOTH,
     id: 'voters-stop-together',
+    countedBy: 'I36 waits',
     rule: 'together',
     text: 'Two voters that stop at the same moment each rely on the other to stay.',
     file: 'src/core/election/changes/autopilot.ts',
@@ -162,6 +165,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
     ...SMOOTH,
     id: 'holder-unknown',
+    countedBy: 'I36 waits',
     rule: 'holder',
     text: 'The next voters do not learn who holds a lease.',
     file: 'src/core/election/base/promises.ts',
@@ -218,6 +222,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
     ...SMOOTH,
     id: 'release-not-repeated',
+    countedBy: 'I36 waits',
     rule: 'repeat',
     text: 'The new voters do not learn that a lease was released after the snapshot.',
     file: 'src/core/election/election.ts',

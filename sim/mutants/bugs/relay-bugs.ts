@@ -50,6 +50,7 @@ export const RELAY_BUGS: readonly Mutant[] = [
     id: 'relay-keeps-pushes',
     rule: 'forward',
     checker: 'I47',
+    countedBy: 'I47 spread',
     scenario: 'chain',
     text: 'A relay does not forward pushes.',
     file: 'src/core/broadcast/broadcast.ts',

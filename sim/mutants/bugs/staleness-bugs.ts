@@ -94,6 +94,7 @@ export const STALENESS_BUGS: readonly Mutant[] = [
   {
     id: 'verdict-outlives-heartbeats',
     checker: 'I11',
+    countedBy: 'I11 verdicts',
     scenario: 'returning-pod',
     text: 'A returning node passes on its outdated verdicts together with new heartbeats.',
     rule: 'outlived',

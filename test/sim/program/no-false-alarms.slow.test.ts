@@ -1,6 +1,7 @@
 /** The run of a user's program fails only for a broken guarantee, and still does fail for one. */
 
 import { afterEach, expect, it, vi } from 'vitest'
+import { Bounds } from '../../../sim/checkers/traffic/bounds.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
 import { addNode, type SimulatedCluster, type SimulateOptions, simulate, stopNode } from '../../../sim/index.ts'
 import { simulateQuietly, simulateStrictly } from '../../../sim/program/simulate.ts'
@@ -98,16 +99,14 @@ it('still checks that a holder finds the last saved state', async () => {
 })
 
 it("notes an invariant that is no guarantee in the trace, but fails hearsay's own tests for it", async () => {
-  const { send } = Effects.prototype
-  // Each heartbeat is sent three times.
-  vi.spyOn(Effects.prototype, 'send').mockImplementation(function (this: Effects, ...message) {
-    for (let copy = 0; copy < (message[1].kind === 'gossip' ? 3 : 1); copy++) send.apply(this, message)
+  vi.spyOn(Bounds.prototype, 'sample').mockImplementation(function (this: Bounds) {
+    throw this.broken('a long queue')
   })
   const options = { seed: 3, seconds: 0, workload: async () => {} }
   const lenient = await simulate(options)
   expect(lenient.ok).toBe(true)
-  expect(lenient.trace()).toContain('I14 is no longer checked')
-  expect((await simulateStrictly(options)).violation?.id).toBe('I14')
+  expect(lenient.trace()).toContain('I13 is no longer checked')
+  expect((await simulateStrictly(options)).violation?.id).toBe('I13')
 })
 
 it('accepts a program that removes its only node while that refuses the successor', async () => {
