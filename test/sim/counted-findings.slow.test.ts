@@ -85,9 +85,10 @@ describe('I10: after a delete, a watch receives', () => {
   })
 })
 
-it('I10: a resumed watch that repeats a value after its expiry fails the run', () => {
+it('I10: only a watch that resumes from before an expiry may repeat the value', () => {
   const scene = sceneAt(3_000)
-  scene.ledger.counted.listener = undefined
+  const checks: string[] = []
+  scene.ledger.counted.listener = (_, check) => checks.push(check)
   const { origin } = replicaOf(scene, 'n1')
   const value = liveEntry('k', 20, origin, Uint8Array.of(1))
   const checker = new Watches(scene)
@@ -98,6 +99,9 @@ it('I10: a resumed watch that repeats a value after its expiry fails the run', (
   receive(1, value)
   checker.cursorReceived('c1', { latestWrites: [], restHash: undefined, at: 20 })
   receive(1, tombstone('k', 20, origin))
+  receive(2, value)
+  expect(checks).toEqual(['I10 repeats'])
+  receive(2, tombstone('k', 20, origin))
   expect(() => receive(2, value)).toThrow(/I10 is broken/)
 })
 
