@@ -31,7 +31,12 @@ const OUTAGES: readonly Outage[] = [
     seconds: [0.3, 1.3],
     fault: (period) => ({ kind: 'loss', ...period, share: 1, from: ['n1', 'n2'], to: ['n3'] }),
   },
-  { name: 'crash', text: 'crashes', seconds: [1, 15], fault: (period) => ({ kind: 'crash', ...period, node: 'n3' }) },
+  {
+    name: 'crash',
+    text: 'crashes',
+    seconds: [1, 15],
+    fault: (period) => ({ kind: 'crash', ...period, node: 'n3', isSilent: false }),
+  },
   { name: 'pause', text: 'is paused', seconds: [3, 25], fault: (period) => ({ kind: 'pause', ...period, node: 'n3' }) },
 ]
 

@@ -21,7 +21,7 @@ it.each([
 ])('with dialOnly %s, a restarted shop awaits links to %j', (dialOnly, awaited) => {
   const scene = sceneAt(19_000, {
     sites: ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly })),
-    steps: [{ kind: 'crash', atMs: 15_000, forMs: 200, node: 'n2' }],
+    steps: [{ kind: 'crash', atMs: 15_000, forMs: 200, node: 'n2', isSilent: false }],
   })
   expect(replicaOf(scene, 'n2').awaitedMembers).toEqual(awaited)
 })

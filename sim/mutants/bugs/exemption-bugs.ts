@@ -285,6 +285,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
   {
     id: 'open-range-of-other-key',
     checker: 'I32',
+    countedBy: 'I32 versions',
     text: 'A voter reports an interrupted range for all keys, in a cluster with a clock that is only slightly wrong.',
     file: 'src/core/agreement/granted-ranges.ts',
     find: 'return range.isFinished ? range.openUntil :',
