@@ -102,7 +102,7 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     c.receive(restarted(a, a.records), { kind: 'gossip', updates: [] })
     for (const log of [c.records, checkpointOf(c)]) {
       expect(log).toContainEqual(expect.objectContaining({ topic: 'endedCuts' }))
-      expect(log).toContainEqual(expect.objectContaining({ topic: 'returnCuts' }))
+      expect(log).toContainEqual(expect.objectContaining({ topic: 'arrivals' }))
       await expectRestores(c, log)
     }
   })

@@ -10,8 +10,6 @@ const ENDED = 'src/core/membership/ended-cuts.ts'
 const ROOM = 'src/core/memory/transfer-room.ts'
 const RESOLUTION = 'src/core/reconcile/resolution.ts'
 
-const NO_CUTS_OF_RETURNED = { file: ENDED, find: 'if (isPresent(status))', replace: 'if (false)' }
-
 const BUGS: readonly Mutant[] = [
   {
     id: 'small-node-joins',
@@ -312,7 +310,6 @@ const BUGS: readonly Mutant[] = [
     file: ENDED,
     find: 'this.#isAwaited(cut, members)',
     replace: 'false',
-    also: [NO_CUTS_OF_RETURNED],
   },
   {
     id: 'ended-cut-confirmed-by-any',
@@ -323,7 +320,6 @@ const BUGS: readonly Mutant[] = [
     file: ENDED,
     find: 'this.#isAwaited(cut, members)',
     replace: 'agreeing.length === 0',
-    also: [NO_CUTS_OF_RETURNED],
   },
   {
     id: 'unmet-run-not-awaited',

@@ -23,6 +23,5 @@ export const RECIPE_BUGS: readonly Mutant[] = RECIPES.map(({ name }) => ({
         'const cuts = Array.from(this.#context.membership.members.values(), ({ heartbeat: { origin } }) => [origin, state.coverage.versionVector.get(origin)]); this.#latest = { cuts, runMs,',
     },
     { file: ENDED, find: 'this.#set(thinned(cuts, this.#parts.slack, ENDED_CUTS_MAX));', replace: '' },
-    { file: ENDED, find: 'if (isPresent(status))', replace: 'if (false)' },
   ],
 }))

@@ -9,13 +9,13 @@ import type { VectorEntries, VersionVector } from '../model/version-vector.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
+import { Arrivals } from './arrivals.ts'
 import { isPresent, type Member, type MemberTable } from './member-table.ts'
-import { ReturnCuts } from './return-cuts.ts'
 
 /** Each cut can spare one copy of the data that expires. */
 export const ENDED_CUTS_MAX = 16
 /** Where some member is always absent, as among shops with different hours, no cut is ever confirmed by all. */
-export const CUTS_FOR_ABSENT_MAX = 2
+export const OPTIONAL_CUTS_MAX = 2
 
 interface EndedCut {
   readonly time: number
@@ -23,6 +23,8 @@ interface EndedCut {
   readonly node: string | undefined
   /** The members that have had this node's view since, and so have no write of an ended run that it lacks. */
   readonly confirmedBy: WeakSet<Member>
+  /** This node has since caught up with every member that it could hear, so the cut waits only for the others. */
+  readonly isOptional: boolean
 }
 
 interface Parts {
@@ -40,32 +42,36 @@ interface Parts {
 
 export class EndedCuts {
   readonly #parts: Parts
-  readonly #returnCuts: ReturnCuts
+  readonly #arrivals: Arrivals
   /** In ascending order of time. */
   #cuts: readonly EndedCut[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#returnCuts = new ReturnCuts(parts.effects)
+    this.#arrivals = new Arrivals(parts.effects)
   }
 
   /** The cuts of a `Collection`, without those that wait only for the previous runs of the node `except`. */
   times(except?: string): number[] {
-    const cuts = this.#cuts.filter(({ node }) => node === undefined || node !== except)
-    const returnCuts = this.#returnCuts.all.filter(([name]) => name !== except)
-    return [...new Set([...timesOf(cuts), ...returnCuts.map(([, time]) => time)])]
+    return this.#cuts.filter(({ node }) => node === undefined || node !== except).map(({ time }) => time)
   }
 
   recover(record: MemberNotesRecord): void {
-    if (record.topic === 'returnCuts') this.#returnCuts.recover(record)
+    this.#arrivals.recover(record)
     if (record.topic !== 'endedCuts') return
-    this.#cuts = record.notes.filter(([name]) => name !== 'cuts').map(([, time]) => newCut(time, undefined))
+    const notes = record.notes.filter(([name]) => name !== 'cuts')
+    this.#cuts = notes.map(([name, time]) => newCut(time, undefined, name.startsWith('optional')))
   }
 
   /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    const own = this.#cuts.length === 0 ? [] : [this.#record]
-    return [...own, ...this.#returnCuts.records()]
+    const own = this.#cuts.length === 0 ? [] : [recordOf(this.#cuts)]
+    return [...own, ...this.#arrivals.records()]
+  }
+
+  /** Call it before a new run is logged. Under a new name, it may have the writes of members that it has replaced. */
+  noteArrival(member: Member): void {
+    if (isPresent(member.status)) this.#arrivals.add(member.name, this.#parts.lastSignOf(member))
   }
 
   /**
@@ -73,8 +79,8 @@ export class EndedCuts {
    * write. The run may have passed writes to members that have confirmed a cut, and a successor may have lost them.
    */
   noteEnd(member: Member, run: OriginId): void {
-    this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : newCut(cut.time, cut.node)))
-    this.#addFor(member, this.#parts.versionVector.get(run))
+    this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : { ...cut, confirmedBy: new WeakSet() }))
+    this.#add(newCut(this.#parts.versionVector.get(run), member.name))
   }
 
   /**
@@ -86,7 +92,9 @@ export class EndedCuts {
     const silence = closedTime - Math.max(former.closedTime, versionVector.get(origin))
     const mayHaveMissedRuns = silence > slack && viewHash !== effects.heartbeat.viewHash
     const member = mayHaveMissedRuns ? members.get(nameOf(origin)) : undefined
-    if (member !== undefined) this.#addFor(member, versionVector.get(origin))
+    if (member === undefined) return
+    this.noteArrival(member)
+    this.#add(newCut(versionVector.get(origin), member.name))
   }
 
   /**
@@ -107,29 +115,34 @@ export class EndedCuts {
   /** Called before each collection, with a view hash that was computed from the current members. */
   settle(ownViewHash: string, isNearlyShort: boolean): void {
     const agrees = ({ heartbeat }: Member): boolean => heartbeat.viewHash === ownViewHash
-    this.#settleReturnCuts(agrees)
+    this.#arrivals.removeIf((name) => {
+      const member = this.#parts.members.get(name)
+      return member === undefined || agrees(member)
+    })
     if (this.#cuts.length === 0) return
     const members = [...this.#parts.members.values()]
     const agreeing = members.filter(agrees)
     for (const { confirmedBy } of this.#cuts) for (const member of agreeing) confirmedBy.add(member)
     const awaited = this.#cuts.filter((cut) => this.#isAwaited(cut, members))
     const present = members.filter(({ status }) => isPresent(status))
-    const awaitsOnlyAbsent = present.length > 0 && present.every(agrees)
-    if (!awaitsOnlyAbsent) this.#set(awaited)
-    // These cuts must not make memory short, because the rule `short` would end the sparing for all others too.
-    else if (isNearlyShort) this.#set([])
-    else this.#set(thinned(awaited, this.#parts.slack, CUTS_FOR_ABSENT_MAX))
+    const agreesWithPresent = present.length > 0 && present.every(agrees)
+    if (agreesWithPresent) this.#noteMissedArrivals(members.filter((member) => !agrees(member)))
+    // A member whose catch-up has broken off may have the writes of any run that had ended when it arrived.
+    const requiredUpTo = this.#arrivals.latest + this.#parts.slack
+    const isOptional = (cut: EndedCut): boolean => cut.isOptional || (agreesWithPresent && cut.time > requiredUpTo)
+    const required = awaited.filter((cut) => !isOptional(cut))
+    // Optional cuts must not make memory short, because the rule `short` would end the sparing for all others too.
+    const optional = isNearlyShort ? [] : awaited.filter(isOptional).map((cut) => ({ ...cut, isOptional: true }))
+    this.#set([...required, ...thinned(optional, this.#parts.slack, OPTIONAL_CUTS_MAX)].sort(byTime))
   }
 
-  #settleReturnCuts(agrees: (member: Member) => boolean): void {
-    const settled: string[] = []
-    for (const [name, time] of this.#returnCuts.all) {
-      const member = this.#parts.members.get(name)
-      // The writes of a member that was forgotten may be on any other.
-      if (member === undefined) this.#add(newCut(time, name))
-      if (member === undefined || agrees(member)) settled.push(name)
+  /** A member may have come and gone while this node was absent. If writes of it are missing, its catch-up broke off. */
+  #noteMissedArrivals(absent: readonly Member[]): void {
+    const { versionVector, lastSignOf } = this.#parts
+    for (const member of absent) {
+      const lacksWrites = versionVector.get(member.heartbeat.origin) < member.heartbeat.lastWrite
+      if (lacksWrites) this.#arrivals.add(member.name, lastSignOf(member))
     }
-    this.#returnCuts.remove(settled)
   }
 
   /** A member that fell silent before the cut does not count, or a dead one would preserve the cuts of all deploys. */
@@ -139,42 +152,38 @@ export class EndedCuts {
     return members.some((member) => !confirmedBy.has(member) && lastSignOf(member) >= time - slack)
   }
 
-  #addFor({ name, status }: Member, time: number): void {
-    if (isPresent(status)) this.#returnCuts.add(name, time)
-    this.#add(newCut(time, name))
-  }
-
   #add(added: EndedCut): void {
     const same = this.#cuts.find(({ time }) => time === added.time)
     const others = this.#cuts.filter((cut) => cut !== same)
     const cuts = [...others, same === undefined ? added : absorbing(same, added)]
-    cuts.sort((one, other) => one.time - other.time)
+    cuts.sort(byTime)
     this.#set(thinned(cuts, this.#parts.slack, ENDED_CUTS_MAX))
   }
 
   #set(cuts: readonly EndedCut[]): void {
-    const formerTimes = timesOf(this.#cuts).join()
+    const former = recordOf(this.#cuts)
+    const record = recordOf(cuts)
     this.#cuts = cuts
-    if (timesOf(cuts).join() !== formerTimes) this.#parts.effects.append(this.#record)
-  }
-
-  get #record(): MemberNotesRecord {
-    const times = this.#cuts.map(({ time }, index) => [`cut${index}`, time] as const)
-    return { kind: 'memberNotes', topic: 'endedCuts', notes: [['cuts', times.length], ...times] }
+    if (record.notes.join() !== former.notes.join()) this.#parts.effects.append(record)
   }
 }
 
-function timesOf(cuts: readonly EndedCut[]): number[] {
-  return cuts.map(({ time }) => time)
+function recordOf(cuts: readonly EndedCut[]): MemberNotesRecord {
+  const times = cuts.map(({ time, isOptional }, index) => [`${isOptional ? 'optional' : 'cut'}${index}`, time] as const)
+  return { kind: 'memberNotes', topic: 'endedCuts', notes: [['cuts', times.length], ...times] }
 }
 
-function newCut(time: number, node: string | undefined): EndedCut {
-  return { time, node, confirmedBy: new WeakSet() }
+function byTime(one: EndedCut, other: EndedCut): number {
+  return one.time - other.time
+}
+
+function newCut(time: number, node: string | undefined, isOptional = false): EndedCut {
+  return { time, node, confirmedBy: new WeakSet(), isOptional }
 }
 
 /** `cut`, which now also waits for the runs of `other`. */
 function absorbing(cut: EndedCut, other: EndedCut): EndedCut {
-  return newCut(cut.time, cut.node === other.node ? cut.node : undefined)
+  return newCut(cut.time, cut.node === other.node ? cut.node : undefined, cut.isOptional && other.isOptional)
 }
 
 /**
@@ -182,7 +191,7 @@ function absorbing(cut: EndedCut, other: EndedCut): EndedCut {
  * Otherwise it is dropped only above `countMax`, and they spare its keys unless these were created and ended between them.
  */
 function thinned(cuts: readonly EndedCut[], slack: number, countMax: number): readonly EndedCut[] {
-  const times = timesOf(cuts)
+  const times = cuts.map(({ time }) => time)
   const spans = times.map(
     (_, at) => (times[at + 1] ?? Number.POSITIVE_INFINITY) - (times[at - 1] ?? Number.NEGATIVE_INFINITY),
   )

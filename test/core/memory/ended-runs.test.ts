@@ -1,7 +1,8 @@
 /** The rule `ended` in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { CUTS_FOR_ABSENT_MAX, ENDED_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
+import { ENDED_CUTS_MAX, OPTIONAL_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
+import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
@@ -22,11 +23,13 @@ import {
 const TTL_MS = 9_000
 /** After this many heartbeats a session has expired, and is older than `backlogKeepMs`. */
 const EXPIRED = 2 * KEEP_HEARTBEATS
+/** After this many heartbeats a silent member counts as dead. */
+const OUTAGE = 30
 
 const cutsOf = ({ replica }: ReplicaBench): number[] => replica.membership.forgetting.endedCuts.times()
 const deployed = (node: ReplicaBench): ReplicaBench => restarted(node, checkpointOf(node))
 const isCutNote = (record: LogRecord): boolean =>
-  record.kind === 'memberNotes' && ['endedCuts', 'returnCuts'].includes(record.topic)
+  record.kind === 'memberNotes' && ['endedCuts', 'arrivals', 'caughtUp'].includes(record.topic)
 
 /** The two exchange heartbeats, and nothing else. That of `from` then no longer shows that it lacks writes of `node`. */
 function hear(node: ReplicaBench, from: ReplicaBench): void {
@@ -217,6 +220,63 @@ describe('a shop with two nodes', () => {
   })
 })
 
+describe('a shop with two nodes whose catch-up with a replaced hub breaks off', () => {
+  type Shop = readonly [ReplicaBench, ReplicaBench]
+
+  function runApart(hub: ReplicaBench, shop: Shop): void {
+    runAlone(OUTAGE, hub)
+    runHeartbeats(OUTAGE, ...shop)
+  }
+
+  /** Only heartbeats and the news of forgotten runs get through. */
+  function meetBriefly(hub: ReplicaBench, shop: Shop): void {
+    for (const node of shop) hub.receive(node, { kind: 'gossip', updates: [] })
+    runAlone(2, hub)
+    const runs = hub.replica.membership.forgottenRuns.all()
+    for (const node of shop) node.receive(hub, { kind: 'forgottenRuns', runs })
+    runApart(hub, shop)
+  }
+
+  /** The old hub has renewed `session`, which has expired in the shop. Its successor has forgotten it, and a dead pod. */
+  function brokenOff(changes: readonly Change[]): { hub: ReplicaBench; shop: Shop } {
+    const replica = { ...TINY_BACKLOG, memoryBytesMax: 100_000 }
+    const [old, pod, one, two] = cluster(['old', 'pod', 'one', 'two'] as const, { replica })
+    isolate(pod, old, one, two)
+    runHeartbeats(SLACK_HEARTBEATS, old, one, two)
+    old.writeAll(changes)
+    runHeartbeats(2, old, one, two)
+    isolate(old, one, two)
+    old.write('session', undefined, 3_600_000)
+    runApart(old, [one, two])
+    const hub = ReplicaBench.ready('new', { wallMs: old.wallMs, replica })
+    linkAll(old, hub)
+    runHeartbeats(3, old, hub)
+    unlinkAll(old, hub)
+    for (const name of ['old', 'pod']) hub.command({ kind: 'forget', name })
+    meetBriefly(hub, [one, two])
+    return { hub, shop: [one, two] }
+  }
+
+  it('keeps the renewed values between an older and a newer cut', () => {
+    const { hub, shop } = brokenOff([put('session', 10, TTL_MS)])
+    meetBriefly(deployed(hub), shop)
+    for (const node of shop) expect(heldKeysOf(node), node.name).toContain('session')
+  })
+
+  it.each([
+    ['keeps running', (node: ReplicaBench) => node],
+    ['restarts from its log', (node: ReplicaBench) => restarted(node, node.records)],
+    ['restarts from a checkpoint', deployed],
+  ])('keeps them while memory is nearly short, if a node %s', (_, continued) => {
+    const { hub, shop } = brokenOff([put('permanent', 62_000), put('session', 32_000, TTL_MS)])
+    unlinkAll(...shop)
+    const later = [continued(shop[0]), shop[1]] as const
+    linkAll(...later)
+    runApart(hub, later)
+    for (const node of later) expect(heldKeysOf(node), node.name).toContain('session')
+  })
+})
+
 describe('deploys beside a dead member', () => {
   const DEPLOYS = 30
 
@@ -292,7 +352,7 @@ describe('a hub of which one shop is always switched off', () => {
   it('keeps the expired values of only a few shifts', () => {
     const shifts = new Shifts()
     shifts.run(SHIFTS)
-    const copiesMax = CUTS_FOR_ABSENT_MAX + 1
+    const copiesMax = OPTIONAL_CUTS_MAX + 1
     expect(heldKeysOf(shifts.hub).length).toBeLessThanOrEqual(copiesMax)
   })
 
@@ -326,6 +386,41 @@ describe('a hub of which one shop is always switched off', () => {
     linkAll(shifts.hub, shifts.shops[1])
     shifts.run(4)
     expect(heldKeysOf(shifts.hub)).toContain('session')
+  })
+})
+
+describe('a node that was absent while the catch-up with a shop broke off', () => {
+  it('keeps the renewed values while memory is nearly short, because it lacks writes of that shop', () => {
+    const replica = { ...TINY_BACKLOG, memoryBytesMax: 100_000 }
+    const [hub, other, shop] = cluster(['hub', 'other', 'shop'] as const, { replica })
+    hub.writeAll([put('permanent', 62_000), put('session', 32_000, TTL_MS)])
+    runHeartbeats(2, hub, other, shop)
+    isolate(shop, hub, other)
+    shop.write('session', undefined, 3_600_000)
+    runHeartbeats(OUTAGE, hub, other)
+    runAlone(OUTAGE, shop)
+    unlinkAll(hub, other)
+    const next = deployed(shop)
+    next.write('session', undefined, 3_600_000)
+    next.receive(other, { kind: 'gossip', updates: [] })
+    hear(hub, next)
+    runAlone(OUTAGE, hub, other)
+    linkAll(hub, other)
+    runHeartbeats(OUTAGE, hub, other)
+    expect(heldKeysOf(other)).toContain('session')
+  })
+})
+
+describe('a member that keeps crashing before it has caught up', () => {
+  it('preserves the cuts of only a few of its runs', () => {
+    let [a, b, c] = absentMember()
+    for (let crash = 0; crash < 10; crash++) {
+      c = restarted(c, c.records, a.wallMs - c.wallMs)
+      a.receive(c, { kind: 'gossip', updates: [] })
+      runHeartbeats(OUTAGE, a, b)
+    }
+    const runsAroundFirstCrash = 2
+    expect(cutsOf(a)).toHaveLength(runsAroundFirstCrash + OPTIONAL_CUTS_MAX)
   })
 })
 

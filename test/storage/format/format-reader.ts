@@ -304,8 +304,10 @@ function memberNotes(vector: Vector): object | undefined {
   if (missed.length > 0) return { kind: 'memberNotes', topic: 'missedCuts', notes: missed }
   const ended = notes(vector, 'endedcuts0')
   if (ended.length > 0) return { kind: 'memberNotes', topic: 'endedCuts', notes: ended }
-  const returned = notes(vector, 'returncut0')
-  if (returned.length > 0) return { kind: 'memberNotes', topic: 'returnCuts', notes: returned }
+  const arrivals = notes(vector, 'arrival000')
+  if (arrivals.length > 0) return { kind: 'memberNotes', topic: 'arrivals', notes: arrivals }
+  const caughtUp = notes(vector, 'caughtup00')
+  if (caughtUp.length > 0) return { kind: 'memberNotes', topic: 'caughtUp', notes: caughtUp }
   const [secret] = notes(vector, 'secretid00')
   if (secret !== undefined) return { kind: 'secret', id: secret[0] === 'none' ? undefined : secret[0] }
   const raised = notes(vector, 'raisedmax0')
