@@ -38,6 +38,8 @@ interface Parts {
   /** The latest time at which a member that this node misses is known to have run. */
   lastSignOfMissed(): number
   lastSignOf(member: Member): number
+  /** Whether this node has forgotten the member without a majority. */
+  isMissed(name: string): boolean
 }
 
 export class EndedCuts {
@@ -117,7 +119,7 @@ export class EndedCuts {
     const agrees = ({ heartbeat }: Member): boolean => heartbeat.viewHash === ownViewHash
     this.#arrivals.removeIf((name) => {
       const member = this.#parts.members.get(name)
-      return member === undefined || agrees(member)
+      return member === undefined ? !this.#parts.isMissed(name) : agrees(member)
     })
     if (this.#cuts.length === 0) return
     const members = [...this.#parts.members.values()]

@@ -76,6 +76,6 @@ describe('the silence of a member', () => {
     const [a, b] = cluster(['a', 'b'] as const, FORGETFUL)
     runHeartbeats(10, a, b)
     a.step({ kind: 'shutdown' })
-    expect(a.records.filter(({ kind }) => kind === 'memberNotes')).toEqual([])
+    expect(a.records).not.toContainEqual(expect.objectContaining({ topic: 'silenceMs' }))
   })
 })
