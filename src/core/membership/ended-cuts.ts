@@ -83,6 +83,8 @@ export class EndedCuts {
   noteEnd(member: Member, run: OriginId): void {
     this.#cuts = this.#cuts.map((cut) => (cut.confirmedBy.has(member) ? cut : { ...cut, confirmedBy: new WeakSet() }))
     this.#add(newCut(this.#parts.versionVector.get(run), member.name))
+    // The member has come and gone again, and may never meet this node. Only missing writes show a broken catch-up now.
+    if (!isPresent(member.status)) this.#arrivals.removeIf((name) => name === member.name)
   }
 
   /**

@@ -430,6 +430,24 @@ describe('a node that was absent while the catch-up with a shop broke off', () =
   })
 })
 
+describe('a shop that has once heard another one just before that was switched off', () => {
+  it('stops waiting for it after its next shift', () => {
+    let [hub, shop, other] = cluster(['hub', 'shop', 'other'] as const, { replica: TINY_BACKLOG })
+    for (let shift = 0; shift < 2; shift++) {
+      unlinkAll(hub, shop, other)
+      other = restarted(other, other.records, hub.wallMs - other.wallMs)
+      linkAll(hub, other)
+      runHeartbeats(4, hub, other)
+      unlinkAll(hub, other)
+      if (shift > 0) runAlone(OUTAGE, hub)
+      shop = restarted(shop, shop.records, hub.wallMs - shop.wallMs)
+      linkAll(hub, shop)
+      runHeartbeats(OUTAGE, hub, shop)
+    }
+    expect(checkpointOf(shop)).not.toContainEqual(expect.objectContaining({ topic: 'arrivals' }))
+  })
+})
+
 describe('a member that keeps crashing before it has caught up', () => {
   it('preserves the cuts of only a few of its runs', () => {
     let [a, b, c] = absentMember()
