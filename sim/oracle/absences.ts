@@ -33,7 +33,8 @@ export class Absences {
   readonly #timeoutMs: number
   /** Node → peer → their contact. */
   readonly #contacts = new Map<string, Map<string, Contact>>()
-  readonly #stoppedRuns = new Set<OriginId>()
+  /** Run → when it began to shut down cleanly. */
+  readonly #stoppedMs = new Map<OriginId, number>()
 
   constructor(forgetAfterMs: number = Number.POSITIVE_INFINITY, clockSpreadMs = 0) {
     const timeoutMs = forgetAfterMs - TOLERANCE_MS - clockSpreadMs
@@ -50,8 +51,8 @@ export class Absences {
     contact.run = run
   }
 
-  stoppedCleanly(run: OriginId): void {
-    this.#stoppedRuns.add(run)
+  stoppedCleanly(run: OriginId, nowMs: number): void {
+    getOrInsert(this.#stoppedMs, run, () => nowMs)
   }
 
   /** Whether the node has ever gone without a message from `peer` for `forgetAfterMs`. */
@@ -62,15 +63,14 @@ export class Absences {
   }
 
   /**
-   * Whether the nodes for which `member` has timed out outnumber the others. Of those, `node` need not count one that it
-   * had not met by `metMs`, or that shut down cleanly before it fell silent.
+   * Whether the nodes on the side of `node` for which `member` has timed out outnumber the others. Of those, `node` need
+   * not count one that it had not met by `metMs`, or whose clean shutdown its side has heard.
    */
   isLostToMajority(member: string, node: string, metMs: number, atMs: number): boolean {
-    const side = [...this.#contacts.keys()].filter((one) => one !== member && this.hasTimedOut(one, member, atMs))
-    const hasStopped = (contact: Contact): boolean =>
-      silencesOf(contact, SILENCE_MS_MIN, atMs).some(({ run }) => this.#stoppedRuns.has(run))
+    const side = this.#sideAgainst(member, node, atMs)
+    const hasStopped = (peer: string): boolean => side.some((one) => this.#hasHeardStop(one, peer, atMs))
     const others = [...(this.#contacts.get(node) ?? [])].filter(
-      ([peer, contact]) => !side.includes(peer) && contact.firstMs <= metMs && !hasStopped(contact),
+      ([peer, contact]) => !side.includes(peer) && contact.firstMs <= metMs && !hasStopped(peer),
     )
     return side.length > others.length
   }
@@ -91,9 +91,33 @@ export class Absences {
     return occasionsMs.length
   }
 
+  /**
+   * A node that is down, or that joins beyond a partition, does not hear `member` either. So a peer counts only if `node`
+   * has heard it since. Shops never hear each other, so at least one node must really have lost `member`.
+   */
+  #sideAgainst(member: string, node: string, atMs: number): string[] {
+    const lossOf = (one: string): Silence | undefined =>
+      silencesOf(this.#contacts.get(one)?.get(member), this.#timeoutMs, atMs)[0]
+    const isHeardSinceLoss = ([peer, contact]: readonly [string, Contact]): boolean =>
+      lastHeardMs(contact, atMs) > (lossOf(peer)?.fromMs ?? 0) + OCCASION_MS
+    const peers = [...(this.#contacts.get(node) ?? [])].filter(isHeardSinceLoss).map(([peer]) => peer)
+    const side = [node, ...peers].filter((one) => one !== member && this.hasTimedOut(one, member, atMs))
+    return side.includes(node) || side.some((one) => lossOf(one) !== undefined) ? side : []
+  }
+
+  #hasHeardStop(node: string, peer: string, atMs: number): boolean {
+    const silences = silencesOf(this.#contacts.get(node)?.get(peer), SILENCE_MS_MIN, atMs)
+    return silences.some(({ run, fromMs }) => fromMs >= (this.#stoppedMs.get(run) ?? Number.POSITIVE_INFINITY))
+  }
+
   #contactsOf(node: string): Contact[] {
     return [...(this.#contacts.get(node)?.values() ?? [])]
   }
+}
+
+function lastHeardMs({ firstMs, lastMs, endedSilences }: Contact, atMs: number): number {
+  if (firstMs > atMs) return Number.NEGATIVE_INFINITY
+  return endedSilences.find(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)?.fromMs ?? Math.min(lastMs, atMs)
 }
 
 function silencesOf(contact: Contact | undefined, lengthMsMin: number, atMs: number): Silence[] {

@@ -4,7 +4,7 @@
  * rule of the product cannot excuse its own loss.
  */
 
-import type { Entry, Version } from '../../src/core/model/entry.ts'
+import { type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import { nameOf } from '../../src/core/model/origin.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
@@ -51,8 +51,9 @@ export class Circumstances {
   #faults: readonly Fault[] = []
   #absences = new Absences()
   #nowMs = 0
-  /** The nodes that have left, that an operator has forgotten, or that have shut down without a disk. */
+  /** The nodes that have left, or that an operator has forgotten. */
   readonly #dismissed = new Set<string>()
+  readonly #stoppedWithoutDisk = new Set<string>()
   /** The nodes that have lost durable records, or whose clock an operator has set back. */
   readonly #setBack = new Set<string>()
   /** The writes that a crash has removed from the log of their author. */
@@ -74,8 +75,9 @@ export class Circumstances {
     if (input.kind === 'message') this.#absences.heard(name, input.from, input.message.heartbeat.origin, nowMs)
     if (input.kind === 'forget') this.#dismissed.add(input.name)
     if (input.kind !== 'leave' && input.kind !== 'shutdown') return
-    if (input.kind === 'leave' || isDiskless) this.#dismissed.add(name)
-    if (host !== undefined) this.#absences.stoppedCleanly(host.replica.origin)
+    if (input.kind === 'leave') this.#dismissed.add(name)
+    if (isDiskless) this.#stoppedWithoutDisk.add(name)
+    if (host !== undefined) this.#absences.stoppedCleanly(host.replica.origin, nowMs)
   }
 
   setBack(node: string): void {
@@ -96,7 +98,7 @@ export class Circumstances {
 
   /** Whether the nodes that have met this member may stop waiting for it. `wasAway` judges a timeout. */
   mayBeForgotten(name: string): boolean {
-    if (this.#dismissed.has(name) || this.#setBack.has(name)) return true
+    if (this.#dismissed.has(name) || this.#hasLostData(name)) return true
     const hasTwin = this.#faults.some((fault) => fault.kind === 'twin' && fault.node === name)
     return hasTwin || this.#setting?.plan.forgetAfterMs !== undefined || this.wasWrongClockBelieved()
   }
@@ -104,20 +106,22 @@ export class Circumstances {
   /** Whether a node with these members may have forgotten the author of `write`: they or a majority have lost it. */
   wasAway(write: Version, collector: Collector, members: readonly string[]): boolean {
     const author = nameOf(write.origin)
-    if (this.hasLeft(author) || !this.#isOrdinaryUntil(collector.atMs)) return true
+    if (this.hasLeft(author) || !this.#isOrdinaryUntil(collector.atMs, [author, collector.node])) return true
     const hasTimedOut = (node: string): boolean => this.#absences.hasTimedOut(node, author, collector.atMs)
     return [collector.node, ...members].every(hasTimedOut) || this.#isLostToMajority(write, collector)
   }
 
   /**
    * The promise that a node which is cut off keeps the values that it had, whatever is deployed on the other side and
-   * even if it forgets that side. Returns whether it applies to this touch of `value`, given enough memory.
+   * even if it forgets that side. Returns whether it applies to this touch, given enough memory. `held` is the entry that
+   * the node has collected. A later fault cannot have kept that from the author of the touch.
    */
-  mustKeepFor(touch: Version, value: Version, collector: Collector): boolean {
+  mustKeepFor(touch: Version, held: Entry, collector: Collector): boolean {
     const { node, atMs } = collector
     if (this.#unsynced.has(versionKey(touch))) return false
-    if (!this.#isOrdinaryUntil(trueMsOf(touch) + CLOCK_SPREAD_MS_MAX)) return false
-    if (!this.#absences.wasConnectedAt(node, trueMsOf(value), atMs)) return false
+    const spreadMs = Math.min(trueMsOf(touch) + CLOCK_SPREAD_MS_MAX, trueMsOf(held) + SPREAD_MS)
+    if (!this.#isOrdinaryUntil(spreadMs, [nameOf(touch.origin), node])) return false
+    if (!this.#absences.wasConnectedAt(node, trueMsOf(valueVersionOf(held)), atMs)) return false
     return this.#absences.lossesOf(node, atMs) <= LOSSES_MAX && !this.#isLostToMajority(touch, collector)
   }
 
@@ -149,11 +153,16 @@ export class Circumstances {
     return doClocksDiffer(setting.plan) || this.#faults.some(disturbsClock) || setting.hasProgramCausedFault()
   }
 
-  /** Whether there have been only two-way partitions, crashes, restarts, joins and nodes that left. */
-  #isOrdinaryUntil(untilMs: number): boolean {
-    const isNobodyLost = [...this.#dismissed, ...this.#setBack].every((name) => this.hasLeft(name))
+  /** Whether there have been only two-way partitions, crashes, restarts, joins and nodes that left, and `nodes` have their data. */
+  #isOrdinaryUntil(untilMs: number, nodes: readonly string[]): boolean {
+    const lost = [...this.#dismissed, ...nodes.filter((name) => this.#hasLostData(name))]
+    const isNobodyLost = lost.every((name) => this.hasLeft(name))
     const hasTwin = this.#faults.some(({ kind }) => kind === 'twin')
     return isNobodyLost && !hasTwin && !this.wasWrongClockBelieved() && !this.#mayLagOneWay(untilMs)
+  }
+
+  #hasLostData(name: string): boolean {
+    return this.#setBack.has(name) || this.#stoppedWithoutDisk.has(name)
   }
 
   #isLostToMajority(write: Version, { node, atMs }: Collector): boolean {

@@ -6,7 +6,7 @@ import { Circumstances } from '../../sim/oracle/circumstances.ts'
 import type { Plan, Step } from '../../sim/plan/plan.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 import { SIM_EPOCH_MS } from '../../sim/time/world.ts'
-import type { Version } from '../../src/core/model/entry.ts'
+import type { Entry, Version } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Input } from '../../src/core/protocol/step.ts'
 
@@ -51,7 +51,7 @@ class Cluster {
   /** Whether `node` must keep a value that a has touched. */
   mustKeep(node: string, writtenMs = CUT_MS / 2): boolean {
     const touch = writeOf('a', writtenMs + CUT_MS)
-    return this.circumstances.mustKeepFor(touch, writeOf('b', writtenMs), { node, atMs: this.#nowMs })
+    return this.circumstances.mustKeepFor(touch, writeOf('b', writtenMs) as Entry, { node, atMs: this.#nowMs })
   }
 }
 
@@ -69,6 +69,12 @@ describe('a forgotten member', () => {
     expect(cluster.wasAway('b', 'c', 'a')).toBe(false)
   })
 
+  it('was not away only because the other shops never hear it', () => {
+    const cluster = new Cluster('ha').talk(FORGET_AFTER_MS, 'ha', 'hb', 'hc').talk(FORGET_AFTER_MS / 2, 'hb', 'hc')
+    expect(cluster.wasAway('a', 'h', 'b', 'c')).toBe(false)
+    expect(cluster.talk(FORGET_AFTER_MS / 2, 'hb', 'hc').wasAway('a', 'h', 'b', 'c')).toBe(true)
+  })
+
   it('was away if an operator has forgotten it, however recently it was heard', () => {
     expect(new Cluster('abc').step('a', { kind: 'forget', name: 'c' }).wasAway('c', 'a', 'b')).toBe(true)
   })
@@ -84,6 +90,38 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
   it('must keep them for an author that has left, and that an operator has then forgotten', () => {
     const cluster = new Cluster('abc', { steps: [{ kind: 'remove', atMs: 25_000, forMs: 0, node: 'a', how: 'leave' }] })
     expect(cutOff(cluster).step('c', { kind: 'forget', name: 'a' }).mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if the other side shuts down during the partition', () => {
+    expect(cutOff().step('a', { kind: 'shutdown' }).step('b', { kind: 'shutdown' }).mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if nodes join the other side', () => {
+    expect(cutOff().talk(CUT_MS, 'abxy').mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if a node of the other side is down', () => {
+    expect(cutOff().talk(FORGET_AFTER_MS, 'a').mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if a third node has lost its disk', () => {
+    const cluster = cutOff()
+    cluster.circumstances.setBack('b')
+    expect(cluster.mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if a one-way partition begins when all nodes have them', () => {
+    expect(cutOff(new Cluster('abc', { steps: [{ ...ONE_WAY, atMs: CUT_MS }] })).mustKeep('c')).toBe(true)
+  })
+
+  it.each(['a', 'c'])('need not keep them if %s, the author or the node itself, has lost its disk', (name) => {
+    const cluster = cutOff()
+    cluster.circumstances.setBack(name)
+    expect(cluster.mustKeep('c')).toBe(false)
+  })
+
+  it('need not keep them if new nodes make its side a majority', () => {
+    expect(cutOff().talk(CUT_MS, 'ab', 'cxy').mustKeep('c')).toBe(false)
   })
 
   it('need not keep them if an operator has forgotten a running member', () => {
@@ -104,7 +142,7 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
 
   it('need not keep them if the others shut down just before', () => {
     const cluster = new Cluster('abc').step('a', { kind: 'shutdown' }).step('b', { kind: 'shutdown' })
-    expect(cutOff(cluster).mustKeep('c')).toBe(false)
+    expect(cutOff(cluster.talk(1_000, 'abc')).mustKeep('c')).toBe(false)
   })
 
   it('need not keep them if it has lost members on three occasions', () => {
