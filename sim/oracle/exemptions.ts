@@ -36,7 +36,7 @@ const TEXTS = {
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   strandedByProgram:
     'nodes without a link need not agree, because a program has removed the hubs or seeds through which they would meet',
-  lineTooSlow: 'the time limits and idle traffic of a node are not checked, because its line is too slow for probes',
+  lineTooSlow: 'the time limits of a node are not checked, because its line is too slow for probes',
   expiryReplacedFromFuture:
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   writeAtNewMember:

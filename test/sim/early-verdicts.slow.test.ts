@@ -7,14 +7,13 @@ import { ReadyNodes } from '../../sim/checkers/members/ready-nodes.ts'
 import { VoterLists } from '../../sim/checkers/members/voter-lists.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { Idle } from '../../sim/checkers/traffic/idle.ts'
-import { endRun } from '../../sim/history/violation.ts'
 import type { Step } from '../../sim/plan/plan.ts'
 import { Simulation } from '../../sim/run/simulation.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 import { tombstone } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Effect } from '../../src/core/protocol/step.ts'
-import { replicaOf, sceneAt } from './running-scene.ts'
+import { endRun, replicaOf, sceneAt } from './running-scene.ts'
 
 /** Returns the time at which the cluster has become idle. */
 function runToEnd(scene: Simulation): number {

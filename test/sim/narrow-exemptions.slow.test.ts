@@ -9,7 +9,6 @@ import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
-import { endRun } from '../../sim/history/violation.ts'
 import { mayRefuseKey } from '../../sim/oracle/clock-refusals.ts'
 import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
 import { fastNodesOf } from '../../sim/oracle/line-delays.ts'
@@ -23,7 +22,7 @@ import { HearsayError } from '../../src/core/errors.ts'
 import { type Entry, liveEntry } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
-import { replicaOf, sceneAt } from './running-scene.ts'
+import { endRun, replicaOf, sceneAt } from './running-scene.ts'
 
 /** By this time the nodes have just met. */
 const MET_MS = 3_000

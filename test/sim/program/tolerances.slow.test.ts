@@ -3,7 +3,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FailureDetection } from '../../../sim/checkers/members/failure-detection.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
-import { endRun } from '../../../sim/history/violation.ts'
 import { killNode, type SimulatedCluster } from '../../../sim/index.ts'
 import { Network } from '../../../sim/network/network.ts'
 import { WipedVoters } from '../../../sim/oracle/wiped-voters.ts'
@@ -11,6 +10,7 @@ import { simulateStrictly } from '../../../sim/program/simulate.ts'
 import { Simulation } from '../../../sim/run/simulation.ts'
 import { planWith } from '../../../sim/scenarios/scenario.ts'
 import { Effects } from '../../../src/core/state/effects.ts'
+import { endRun } from '../running-scene.ts'
 import { holds } from './simulate-setup.ts'
 
 afterEach(() => vi.restoreAllMocks())
