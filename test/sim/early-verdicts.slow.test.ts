@@ -131,8 +131,8 @@ describe('I19: a node that still awaits a member at the end', () => {
     expect(() => finish(scene)).not.toThrow()
   })
 
-  /** n2 awaits n3 for seven seconds after the faults, which is longer than a calm run continues. */
-  function awaitMember({ isHalfOpen }: { readonly isHalfOpen: boolean }): void {
+  /** n2 awaits n3 for seven seconds after the faults, which is longer than a calm run continues. Returns the counted wait. */
+  function awaitMember({ isHalfOpen }: { readonly isHalfOpen: boolean }): number {
     const steps: Step[] = isHalfOpen ? [{ kind: 'halfOpen', atMs: 0, forMs: 0, pairs: [['n3', 'n2']] }] : []
     const lengthMs = 3_000
     const scene = new Simulation(planWith({ seed: 1, nodes: 3, clients: 0, lengthMs, steps }), { checkers: [joining] })
@@ -143,14 +143,15 @@ describe('I19: a node that still awaits a member at the end', () => {
     // Delayed frames can keep the link in that state for this long.
     if (isHalfOpen) scene.world.schedule(lengthMs + 3_999, () => scene.network.halfOpen('n3', 'n2'))
     runToEnd(scene)
+    return scene.ledger.waits.counts['ms until all nodes are ready'] ?? 0
   }
 
   it('may wait for a half-open link to time out', () => {
-    expect(() => awaitMember({ isHalfOpen: true })).not.toThrow()
+    expect(awaitMember({ isHalfOpen: true })).toBe(0)
   })
 
-  it('must not wait as long over a working link', () => {
-    expect(() => awaitMember({ isHalfOpen: false })).toThrow(/n2 is still not ready/)
+  it('is counted if it waits as long over a working link', () => {
+    expect(awaitMember({ isHalfOpen: false })).toBeGreaterThan(0)
   })
 })
 
