@@ -67,7 +67,8 @@ describe('an uncovered delete that a node sends after its shortage has ended', (
     step({ kind: 'turn' })
     const pull = { kind: 'pull', exchange: 1, nextPiece: 0 }
     const piece = { kind: 'piece', exchange: 1, entries: [DELETION] }
-    step({ kind: 'message', message: { body: pull } }, { kind: 'send', to: ['d'], message: { body: piece } })
+    const message = { heartbeat: { origin: 'd/1/0/dddddddddd' }, body: pull }
+    step({ kind: 'message', from: 'd', message }, { kind: 'send', to: ['d'], message: { body: piece } })
     return [...(ledger.shortages.nodesAheadWith(DELETION) ?? [])]
   }
 
