@@ -6,6 +6,7 @@ import { Sessions } from '../../sim/checkers/clients/sessions.ts'
 import { FailureDetection } from '../../sim/checkers/members/failure-detection.ts'
 import { Recovery } from '../../sim/checkers/members/recovery.ts'
 import { Expiry } from '../../sim/checkers/replicas/expiry.ts'
+import { MemoryBounds } from '../../sim/checkers/replicas/memory-bounds.ts'
 import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
 import { AgreedCalls } from '../../sim/checkers/values/agreed-calls.ts'
 import type { Call } from '../../sim/history/history.ts'
@@ -200,6 +201,24 @@ describe('I32: two first lists of voters in a run without agreed calls', () => {
   it('are not excused if the nodes have selected both', () => {
     expect(() => select('n3')).toThrow(/n2 knows the voters n2, and another node n1/)
   })
+})
+
+it('I33: the data of all nodes includes the indexes of their merged values', () => {
+  const memory = { limitsBytes: [5_000, 5_000, 5_000], backlogBytesMax: 1, backlogKeepMs: 5_000, evictPrefixes: [] }
+  const steps: Step[] = [{ kind: 'partition', atMs: 2_000, forMs: 5_000, parts: [['n1', 'n2'], ['n3']] }]
+  const stepWith = (indexes: number): void => {
+    const scene = sceneAt(MET_MS, { memory, steps })
+    const node = scene.node('n1')
+    const replica = replicaOf(scene, 'n1')
+    const checker = new MemoryBounds(scene)
+    checker.replayed(node)
+    vi.spyOn(replica.values.families, 'indexed').mockReturnValue(Array(indexes).fill({}))
+    const report = { ...replica.memory.report, usedBytes: 20_000 }
+    vi.spyOn(replica.memory, 'report', 'get').mockReturnValue(report)
+    checker.stepped(node, node.now(), { kind: 'tick' }, [])
+  }
+  expect(() => stepWith(7)).not.toThrow()
+  expect(() => stepWith(1)).toThrow(/n1 uses 20000 bytes/)
 })
 
 describe('I37: the staleness of n1 is too low by the delay from n2', () => {

@@ -275,12 +275,15 @@ export class MemoryBounds extends SceneChecker implements Checker {
     )
   }
 
-  /** The memory that one store would need for the largest entry of each key on any node. */
+  /** The memory that one store would need for the largest entry of each key on any node, and for their indexes. */
   #mergedBytes(): number {
     const sizes = new Map<string, number>()
-    for (const { store } of this.#replicas.values())
+    let indexes = 0
+    for (const { store, values } of this.#replicas.values()) {
       for (const entry of store.all()) sizes.set(entry.key, Math.max(entrySize(entry), sizes.get(entry.key) ?? 0))
-    return [...sizes.values()].reduce((sum, size) => sum + size + ENTRY_BYTES, 0)
+      indexes = Math.max(indexes, [...values.families.indexed()].length)
+    }
+    return [...sizes.values()].reduce((sum, size) => sum + size + ENTRY_BYTES, INDEX_BYTES * indexes)
   }
 }
 
