@@ -197,4 +197,32 @@ describe('a responder', () => {
     ask(NEXT_GIVER, 6)
     expect(frozen).toEqual([5, 6])
   })
+
+  describe('whose requester has started a new run during an exchange', () => {
+    const [before = '', after = '', otherMember = ''] = ORIGINS
+    function snapshotsFor(...requests: readonly (readonly [requester: string, exchange: number])[]): number[] {
+      const pieceSender = new PieceSender(LIMITS)
+      const frozen: number[] = []
+      for (const [requester, exchange] of requests) {
+        pieceSender.answer({ peer: 'p', requester, pull: pull(exchange) }, NEXT_GIVER, 0, () => {
+          frozen.push(exchange)
+          return sourceOf(many)
+        })
+        pieceSender.forgetPeer('p')
+      }
+      return frozen
+    }
+
+    it('takes no second snapshot for the retry of the new run', () => {
+      expect(snapshotsFor([before, 5], [after, 5], [after, 6])).toEqual([5, 6])
+    })
+
+    it('takes no second snapshot for the late request of the former run', () => {
+      expect(snapshotsFor([after, 5], [after, 6], [before, 5])).toEqual([5, 6])
+    })
+
+    it('still answers a new process with lower ids, and another member with the same id', () => {
+      expect(snapshotsFor([before, 5], [after, 3], [otherMember, 5])).toEqual([5, 3, 5])
+    })
+  })
 })
