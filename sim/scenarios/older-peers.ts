@@ -50,7 +50,8 @@ export const olderPeers: StoryFamily = {
     const rng = world.rng('releases')
     const release = anyOf(rng, EARLIER_RELEASES)
     const features = drawFeatures(world.rng('features')).filter((feature) => isKnownTo(release, NEEDED[feature]))
-    const plan = combinedPlan(seed, features, FAULTS_WITHIN_ASSUMPTIONS)
+    const combined = combinedPlan(seed, features, FAULTS_WITHIN_ASSUMPTIONS)
+    const plan = isKnownTo(release, 'requests') ? combined : withoutExpiringMergedValues(combined)
     const aged = rng() < OLD_SHARE ? asOld(plan) : plan
     const isUpgraded = rng() < UPGRADE_SHARE
     // The final checks expect shops to reach each other, which needs relays.
@@ -58,6 +59,11 @@ export const olderPeers: StoryFamily = {
     const shaped = mayHaveShops && rng() < STAR_SHARE ? withShops(aged, release, rng) : aged
     return isUpgraded ? withRollingUpgrade(shaped, release, rng) : withLastingMix(shaped, release, rng)
   },
+}
+
+/** Beside a node without `requests`, a concurrent change can cancel the expiry of a merged value. */
+function withoutExpiringMergedValues(plan: Plan): Plan {
+  return { ...plan, steps: plan.steps.filter((step) => step.kind !== 'change' || step.how !== 'expire') }
 }
 
 /** The option `dialOnly` came with the relays. */

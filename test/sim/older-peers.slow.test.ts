@@ -6,6 +6,7 @@ import type { Step } from '../../sim/plan/plan.ts'
 import { checkPlan } from '../../sim/plan/plan-text.ts'
 import { runPlan } from '../../sim/run/run.ts'
 import type { Simulation } from '../../sim/run/simulation.ts'
+import { olderPeers } from '../../sim/scenarios/older-peers.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
 import { FEATURES, type Feature, isKnownTo, RELEASE_NAMES } from '../../src/core/protocol/features.ts'
 import { replicaOf, sceneAt } from './running-scene.ts'
@@ -46,6 +47,14 @@ describe('a node of an earlier release', () => {
     const { violation } = runPlan({ ...plan, older: [{ nodes: ['n1'], release: '0.1.0' }] })
     expect(violation).toMatchObject({ id: 'I54', finding: expect.stringContaining('receives a touch from c1') })
   })
+})
+
+it('the scenario lets merged values expire only beside releases that record such a request', () => {
+  const plans = Array.from({ length: 200 }, (_, seed) => olderPeers.draw(seed))
+  const expiring = plans.filter(({ steps }) => steps.some((step) => step.kind === 'change' && step.how === 'expire'))
+  const releases = expiring.flatMap(({ older = [] }) => older.map(({ release }) => release))
+  expect(releases).toContain('0.5.0')
+  expect(releases.filter((release) => !isKnownTo(release, 'requests'))).toEqual([])
 })
 
 it.each([
