@@ -30,7 +30,9 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
     if (removeContained(value, counter, [...ended, ...own], stable)) return
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
-  if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
+  // The rule `owner`: only its own run may delete the last shard, so a running one takes over the context.
+  const mustAdopt = !isThere && latest !== undefined && shards.length === 1 && ended.includes(latest)
+  if (!mustJoin && !mustAdopt && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
   value.putShard(element, counter, { context: compactedContext(counter, ended, value.now) })
@@ -55,8 +57,9 @@ function removeContained(
 ): boolean {
   const { shards, latest, isThere } = counter
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
-  for (const { key } of needless) value.make({ kind: 'delete', key })
-  const isLast = !isThere && latest !== undefined && shards.length === 1 && removable.includes(latest)
+  // The rule `owner`: another run may have a later version of its shard, which a delete would replace.
+  for (const { key, run } of needless) value.make({ kind: run === value.run ? 'delete' : 'removeVersion', key })
+  const isLast = !isThere && latest !== undefined && shards.length === 1 && latest.run === value.run
   if (isLast) deleteLastShard(value, latest, stable)
   return isLast || needless.length > 0
 }
@@ -107,7 +110,7 @@ function compactedContext(
   return { time: former?.time ?? 0, run: former?.run ?? '', compactedAt: now, sum, isThere, seen: positions }
 }
 
-/** Deletes the last shard of a deleted counter, once every member knows that the other shards are deleted. */
+/** Deletes this run's shard as the last of a deleted counter, once every member knows that the others are deleted. */
 function deleteLastShard(value: Transaction, { key, shard }: RunShard, stable: number): void {
   const { aloneAt } = shard
   if (aloneAt === undefined) value.put(key, encodeShard({ ...shard, aloneAt: value.now }))
