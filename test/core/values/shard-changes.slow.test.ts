@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { tombstone } from '../../../src/core/model/entry.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { cluster } from '../clusters.ts'
-import { deliverAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const key = 'k'
 const takeEvents = ({ replica, shown }: ReplicaBench) => replica.values.events.ofStep(shown.splice(0), () => true)
@@ -28,6 +28,21 @@ it.each([
     expect(nodes.flatMap(takeEvents).filter(({ kind }) => kind !== 'reset')).toEqual([])
   }
   expect(nodes[0].replica.store.all()).toEqual([])
+})
+
+it('does not report a delete again if the node restarts during the cleanup', () => {
+  const first = ReplicaBench.ready('a')
+  first.change(...additions(['']))
+  const second = ReplicaBench.ready('a', { log: [...first.records], wallMs: first.wallMs + 100 })
+  second.change({ kind: 'delete', key })
+  for (let intervals = 0; intervals < 45; intervals++) {
+    runHeartbeats(1, second)
+    second.runBackgroundWork()
+    const third = new ReplicaBench('a', { log: [...first.records, ...second.records], wallMs: second.wallMs + 10 })
+    third.sync()
+    third.advance(100)
+    expect(takeEvents(third), `after ${intervals}`).toEqual([])
+  }
 })
 
 it('reports the removal of a shard to a node that has missed the delete', () => {
