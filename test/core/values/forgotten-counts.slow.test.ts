@@ -1,14 +1,15 @@
 /** An operator forgets a member that is only cut off. The others compact its count, while it keeps counting. */
 
 import { expect, it } from 'vitest'
+import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { linkAll, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const replica = { endedShardsMax: 0, valueVisitMs: 1_000 }
-const add = (by) => ({ kind: 'add', key: 'hits', element: '', by })
+const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: '', by })
 
-function run(intervals, ...nodes) {
+function run(intervals: number, ...nodes: readonly ReplicaBench[]): void {
   for (let i = 0; i < intervals; i++) {
     runHeartbeats(1, ...nodes)
     for (const node of nodes) node.runBackgroundWork()
@@ -16,8 +17,8 @@ function run(intervals, ...nodes) {
 }
 
 /** The total after x has added 1, and then 100 while it was cut off for this many heartbeats. */
-function totalAfter(intervals, deleter) {
-  const nodes = cluster(['a', 'b', 'x'], { replica })
+function totalAfter(intervals: number, deleter?: string) {
+  const nodes = cluster(['a', 'b', 'x'] as const, { replica })
   const [a, b, x] = nodes
   x.change(add(1))
   run(3, ...nodes)
@@ -46,14 +47,14 @@ it.each(['a', 'x'])('keeps them if %s had deleted the counter before', (deleter)
 })
 
 it('removes all shards of a deleted counter whose deleting run has ended, without a second event', () => {
-  const [a, b, x] = cluster(['a', 'b', 'x'], { replica })
+  const [a, b, x] = cluster(['a', 'b', 'x'] as const, { replica })
   x.change(add(1))
   x.change({ kind: 'delete', key: 'hits' })
   run(1, a, b, x)
   isolate(x, a, b)
   expect(a.value('hits').element('').shards).toHaveLength(1)
   a.command({ kind: 'forget', name: 'x' })
-  const takeEvents = ({ replica, shown }) => replica.values.events.ofStep(shown.splice(0), () => true)
+  const takeEvents = ({ replica, shown }: ReplicaBench) => replica.values.events.ofStep(shown.splice(0), () => true)
   for (const node of [a, b]) takeEvents(node)
   for (let intervals = 0; intervals < 40; intervals++) {
     run(1, a, b)
