@@ -16,6 +16,8 @@ import type { Ledger } from './ledger.ts'
 export interface Overwrite {
   readonly entry: Entry
   readonly replaced: Entry | undefined
+  /** Its node had reported the key as gone. A reconciliation does that before the version vector covers the delete. */
+  readonly wasShownAbsent: boolean
 }
 
 export interface TrueLoss {
@@ -83,7 +85,7 @@ export class Overwrites {
     if (isSameWrite(all[at]?.entry, entry)) return undefined
     const isReceived = (one: Entry): boolean => versionVector.covers(one) || isSameWrite(shown, one)
     const replaced = all.findLast((one, index) => index <= at && isReceived(one.entry))?.entry
-    const overwrite = { entry, replaced }
+    const overwrite = { entry, replaced, wasShownAbsent: shown?.kind === 'tombstone' }
     all.splice(at + 1, 0, overwrite)
     return overwrite
   }

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { Ledger } from '../../sim/oracle/ledger.ts'
 import { Overwrites } from '../../sim/oracle/overwrites.ts'
-import type { Entry } from '../../src/core/model/entry.ts'
+import { type Entry, removalEvent } from '../../src/core/model/entry.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 
 /** The nodes a and b write one key in turn, without a link. Returns the entry that counts as replaced by b. */
@@ -27,4 +27,16 @@ it('counts an entry as replaced if a transfer has shown it ahead of the commit',
 
 it('does not count an entry that the node has never shown', () => {
   expect(replacedEntry({ isShownByTransfer: false })).toBeUndefined()
+})
+
+it.each([true, false])('knows whether a reconciliation had removed the replaced entry: %s', (isRemoved) => {
+  const a = ReplicaBench.ready('a')
+  const overwrites = new Overwrites(new Ledger())
+  const notify = (entries: Entry[]) => overwrites.stepped(a.replica, [{ kind: 'notify', entries }])
+  a.write('k', 'first')
+  const [first = expect.unreachable()] = a.shown.splice(0)
+  notify([first])
+  if (isRemoved) notify([removalEvent(first, undefined)])
+  a.write('k')
+  expect(notify(a.shown)).toMatchObject([{ replaced: first, wasShownAbsent: isRemoved }])
 })

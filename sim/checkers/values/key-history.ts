@@ -70,7 +70,7 @@ export class KeyHistory extends SceneChecker implements Checker {
   #describes({ key, before, after }: Revision, write: Write): boolean {
     const { entry, replaced } = write
     if (key !== entry.key || !isStateOf(after, entry)) return false
-    if (isStateOf(before, replaced) || (before.kind === 'absent' && this.#mayHaveExpired(write))) return true
+    if (isStateOf(before, replaced) || (before.kind === 'absent' && this.#mayHaveBeenAbsent(write))) return true
     // Where nodes may disagree about a key, the version vector does not tell which value the writer had.
     return this.scene.ledger
       .writesOf(key)
@@ -83,10 +83,11 @@ export class KeyHistory extends SceneChecker implements Checker {
     if (entry.kind === 'tombstone' && isCacheKey(this.scene.plan.memory?.evictPrefixes ?? [], entry.key)) return false
     if (!entry.key.startsWith(AGREED_PREFIX)) return true
     if (entry.kind === 'live') return replaced?.kind !== 'live' || compareBytes(entry.value, replaced.value) !== 0
-    return replaced?.kind === 'live' && !this.#mayHaveExpired(write)
+    return replaced?.kind === 'live' && !this.#mayHaveBeenAbsent(write)
   }
 
-  #mayHaveExpired({ replaced, atMs }: Write): boolean {
+  #mayHaveBeenAbsent({ replaced, wasShownAbsent, atMs }: Write): boolean {
+    if (wasShownAbsent) return true
     return (
       replaced !== undefined && [replaced, ...this.scene.ledger.touchesOf(replaced)].some((one) => isExpired(one, atMs))
     )
