@@ -31,7 +31,8 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
   // The rule `owner`: only its own run may delete the last shard, so a running one takes over the context.
-  const mustAdopt = !isThere && latest !== undefined && shards.length === 1 && ended.includes(latest)
+  const last = lastShardOf(counter)
+  const mustAdopt = last !== undefined && ended.includes(last)
   if (!mustJoin && !mustAdopt && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
@@ -55,13 +56,19 @@ function removeContained(
   removable: readonly RunShard[],
   stable: number,
 ): boolean {
-  const { shards, latest, isThere } = counter
+  const { latest } = counter
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
   // The rule `owner`: another run may have a later version of its shard, which a delete would replace.
   for (const { key, run } of needless) value.make({ kind: run === value.run ? 'delete' : 'removeVersion', key })
-  const isLast = !isThere && latest !== undefined && shards.length === 1 && latest.run === value.run
-  if (isLast) deleteLastShard(value, latest, stable)
-  return isLast || needless.length > 0
+  const last = lastShardOf(counter)
+  if (last?.run !== value.run) return needless.length > 0
+  deleteLastShard(value, last, stable)
+  return true
+}
+
+/** The shard with the reset, if it is all that remains of a deleted counter. */
+function lastShardOf({ shards, latest, isThere }: Counter): RunShard | undefined {
+  return !isThere && shards.length === 1 ? latest : undefined
 }
 
 /** Whether the latest context covers the whole count of this shard. */
