@@ -28,8 +28,10 @@ itTries(
       trial.skip(LIFETIME_MS)
     }
     await forgetting.on('a').admin.forget('b')
-    const { nowMs } = forgetting
-    await until('a collects all garbage', async () => ((await forgetting.status('a')).floorMs ?? 0) >= nowMs)
+    await until('a holds only the two marks of the trial', async () => {
+      const { keys, tombstones } = await forgetting.status('a')
+      return keys === 2 && tombstones === 0
+    })
     await Promise.all([waiting.heal(), forgetting.heal()])
 
     expect(await forgetting.agreed('created')).toBe('of b')
