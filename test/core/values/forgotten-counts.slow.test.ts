@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { linkAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const replica = { endedShardsMax: 0, valueVisitMs: 1_000 }
 const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: '', by })
@@ -61,4 +61,22 @@ it('removes all shards of a deleted counter whose deleting run has ended, withou
     expect([a, b].flatMap(takeEvents)).toEqual([])
   }
   for (const node of [a, b]) expect(node.value('hits').element('').shards).toEqual([])
+})
+
+it('removes the shards of a deleted counter on a node that only ever runs for half a minute', () => {
+  let node = ReplicaBench.ready('a')
+  node.change(add(1))
+  node.change({ kind: 'delete', key: 'hits' })
+  const log = []
+  for (let runs = 0; runs < 5; runs++) {
+    log.push(...node.records)
+    node = ReplicaBench.ready('a', { log: [...log], wallMs: node.wallMs + 100 })
+    for (let ms = 0; ms < 30_000; ms += 200) {
+      node.advance(200)
+      node.runBackgroundWork()
+      node.endTurn()
+      node.sync()
+    }
+  }
+  expect(node.value('hits').element('').shards).toEqual([])
 })

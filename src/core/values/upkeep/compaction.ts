@@ -24,15 +24,15 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
   const ended = shards.filter(horizon.hasEnded)
   const context = latest?.shard.context
+  // The rule `owner`: only its own run may write `aloneAt` into a shard, so a running one takes over the reset.
+  const mustAdopt = !isThere && latest !== undefined && ended.includes(latest) && latest.shard.aloneAt === undefined
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (context !== undefined && isStable(context, stable)) {
-    const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
-    if (removeContained(value, counter, [...ended, ...own], stable)) return
+    const own = isThere || mustAdopt ? [] : shards.filter(({ run }) => run === value.run)
+    const hasRemoved = removeContained(value, counter, [...ended, ...own], stable)
+    if (hasRemoved && !mustAdopt) return
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
-  // The rule `owner`: only its own run may delete the last shard, so a running one takes over the context.
-  const last = lastShardOf(counter)
-  const mustAdopt = last !== undefined && ended.includes(last)
   if (!mustJoin && !mustAdopt && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
@@ -56,19 +56,24 @@ function removeContained(
   removable: readonly RunShard[],
   stable: number,
 ): boolean {
-  const { latest } = counter
+  const { shards, latest, isThere } = counter
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
-  // The rule `owner`: another run may have a later version of its shard, which a delete would replace.
-  for (const { key, run } of needless) value.make({ kind: run === value.run ? 'delete' : 'removeVersion', key })
-  const last = lastShardOf(counter)
-  if (last?.run !== value.run) return needless.length > 0
-  deleteLastShard(value, last, stable)
-  return true
+  for (const one of needless) removeShard(value, one)
+  const isLast = !isThere && latest !== undefined && shards.length === needless.length + 1 && removable.includes(latest)
+  if (isLast) removeLastShard(value, latest, needless.length > 0 ? undefined : latest.shard.aloneAt, stable)
+  return isLast || needless.length > 0
 }
 
-/** The shard with the reset, if it is all that remains of a deleted counter. */
-function lastShardOf({ shards, latest, isThere }: Counter): RunShard | undefined {
-  return !isThere && shards.length === 1 ? latest : undefined
+/** Removes the last shard of a deleted counter, once every member knows that it has been the last since `aloneAt`. */
+function removeLastShard(value: Transaction, last: RunShard, aloneAt: number | undefined, stable: number): void {
+  if (aloneAt === undefined) {
+    if (last.run === value.run) value.put(last.key, encodeShard({ ...last.shard, aloneAt: value.now }))
+  } else if (aloneAt + STAMP_SLACK <= stable) removeShard(value, last)
+}
+
+/** The rule `owner`: another run may have a later version of its shard, which a delete would replace. */
+function removeShard(value: Transaction, { key, run }: RunShard): void {
+  value.make({ kind: run === value.run ? 'delete' : 'removeVersion', key })
 }
 
 /** Whether the latest context covers the whole count of this shard. */
@@ -115,11 +120,4 @@ function compactedContext(
   }
   // The rule `yield`: a compaction keeps the time of the reset that it builds on, so any later reset wins over it.
   return { time: former?.time ?? 0, run: former?.run ?? '', compactedAt: now, sum, isThere, seen: positions }
-}
-
-/** Deletes this run's shard as the last of a deleted counter, once every member knows that the others are deleted. */
-function deleteLastShard(value: Transaction, { key, shard }: RunShard, stable: number): void {
-  const { aloneAt } = shard
-  if (aloneAt === undefined) value.put(key, encodeShard({ ...shard, aloneAt: value.now }))
-  else if (aloneAt + STAMP_SLACK <= stable) value.make({ kind: 'delete', key })
 }
