@@ -25,7 +25,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const ended = shards.filter(horizon.hasEnded)
   const context = latest?.shard.context
   // The rule `owner`: only its own run may write `aloneAt` into a shard, so a running one takes over the reset.
-  const mustAdopt = !isThere && latest !== undefined && ended.includes(latest) && latest.shard.aloneAt === undefined
+  const mustAdopt = !isThere && latest !== undefined && ended.includes(latest) && aloneSince(latest) === undefined
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (context !== undefined && isStable(context, stable)) {
     const own = isThere || mustAdopt ? [] : shards.filter(({ run }) => run === value.run)
@@ -60,7 +60,7 @@ function removeContained(
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
   for (const one of needless) removeShard(value, one)
   const isLast = !isThere && latest !== undefined && shards.length === needless.length + 1 && removable.includes(latest)
-  if (isLast) removeLastShard(value, latest, needless.length > 0 ? undefined : latest.shard.aloneAt, stable)
+  if (isLast) removeLastShard(value, latest, needless.length > 0 ? undefined : aloneSince(latest), stable)
   return isLast || needless.length > 0
 }
 
@@ -69,6 +69,12 @@ function removeLastShard(value: Transaction, last: RunShard, aloneAt: number | u
   if (aloneAt === undefined) {
     if (last.run === value.run) value.put(last.key, encodeShard({ ...last.shard, aloneAt: value.now }))
   } else if (aloneAt + STAMP_SLACK <= stable) removeShard(value, last)
+}
+
+/** A shard keeps its `aloneAt` if the counter is used again, but that time says nothing about a later context. */
+function aloneSince({ shard: { aloneAt, context } }: RunShard): number | undefined {
+  if (aloneAt === undefined || context === undefined) return undefined
+  return aloneAt > Math.max(context.time, context.compactedAt) ? aloneAt : undefined
 }
 
 /** The rule `owner`: another run may have a later version of its shard, which a delete would replace. */
