@@ -76,7 +76,10 @@ export class ReadyNodes {
     const older = this.#recent.at(-RECENT_SAMPLES)?.get(peer)
     if (older === undefined) return []
     if (replica.linked.has(peer.options.name)) return older.writes.flatMap((write) => this.#dueOf(write, peer))
-    const isKnownThroughPeer = older.peers.some((name) => replica.linked.has(name) && peer.linked.has(name))
+    const hasStayedLinked = (name: string): boolean =>
+      peer.linked.has(name) &&
+      this.#recent.slice(-RECENT_SAMPLES).every((sample) => sample.get(peer)?.peers.includes(name))
+    const isKnownThroughPeer = older.peers.some((name) => replica.linked.has(name) && hasStayedLinked(name))
     if (!isKnownThroughPeer) return []
     // Without a way to link to a member, a node learns only of that member's own writes, from its heartbeats.
     const canLink = !this.#hasPartitions && replica.membership.topology.isMesh
