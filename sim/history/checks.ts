@@ -46,6 +46,7 @@ export type Noticed =
   | 'I32 versions'
   | 'I34 delay'
   | 'I36 waits'
+  | 'I45 messages'
   | 'I46 relapses'
   | 'I47 spread'
   | 'I48 room'
@@ -115,6 +116,7 @@ export const CHECKS: Readonly<Record<string, Row> & Record<Noticed, Row & typeof
   I43: NAMED_GUARANTEE,
   I44: NAMED_GUARANTEE,
   I45: GUARANTEE,
+  'I45 messages': COUNTED,
   'I45 wait for members': measured('ms until members are right', 1_000),
   'I45 wait for staleness': measured('ms until staleness is small', 1_000),
   'I45 wait for a stop': measured('ms until a node stops', 800),

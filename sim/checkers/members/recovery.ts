@@ -25,6 +25,8 @@ const DOWNLOAD_MS_MAX = 3_600_000
 const RETRY_MS = 2_000
 /** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
 const PAUSE_MS = 65_000
+/** A message may wait this long, for example behind an earlier one whose writes were lost in a crash. */
+const MESSAGE_WAIT_MS = 60_000
 /** The shares of runs that end without one member, after its shutdown or its crash. */
 const STOPPED_SHARE = 0.25
 const KILLED_SHARE = 0.25
@@ -179,8 +181,15 @@ export class Recovery extends SceneChecker {
     for (const node of this.#callers) {
       for (const call of calls) {
         const what = `${call.name} on ${node.name}${absence}`
-        pending.set(what, () => world.nowMs < untilMs + PAUSE_MS && this.#mayPause(call, node, beganMs))
+        const isMessage = call.name === 'a message'
+        pending.set(what, () =>
+          isMessage
+            ? world.nowMs < untilMs + MESSAGE_WAIT_MS
+            : world.nowMs < untilMs + PAUSE_MS && this.#mayPause(call, node, beganMs),
+        )
         this.#make(call, node, `last/${what}.`, (failure) => {
+          if (isMessage && world.nowMs > untilMs)
+            this.count('I45 messages', `${what} takes ${Math.round(world.nowMs - beganMs)} ms`)
           if (pending.delete(what) && failure !== undefined) failures.push(`${what} fails: ${failure}`)
         })
       }
