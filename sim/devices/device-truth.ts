@@ -22,6 +22,8 @@ interface Write {
   readonly endsMs: number
   /** When a node accepted the write; `undefined` if no node has shown it. */
   arrivedMs: number | undefined
+  /** Whether its device has sent it again after a lost response, so that it has a second version. */
+  isRepeated: boolean
   /** Whether the write was reported to an application in a conflict. */
   isReported: boolean
   /**
@@ -61,7 +63,7 @@ export class DeviceTruth {
   ): string {
     const value = `${key}${this.#writes.size + 1}`
     const past = new Set([value, ...(this.#writes.get(seen ?? '')?.past ?? [])])
-    const fate = { arrivedMs: undefined, isReported: false, isExcused: false }
+    const fate = { arrivedMs: undefined, isRepeated: false, isReported: false, isExcused: false }
     this.#writes.set(value, { value, key, author, atMs, seen, past, endsMs: atMs + ttl, ...fate })
     return value
   }
@@ -82,7 +84,9 @@ export class DeviceTruth {
 
   arrived(value: string, atMs: number): void {
     const write = this.#writes.get(value)
-    if (write !== undefined) write.arrivedMs ??= atMs
+    if (write === undefined) return
+    write.arrivedMs ??= atMs
+    write.isRepeated ||= write.author !== 'online' && atMs !== write.arrivedMs
   }
 
   excuse(value: string): void {
@@ -102,7 +106,9 @@ export class DeviceTruth {
     const [own, other] = [this.#writes.get(mine), this.#writes.get(theirs)]
     if (kept === 'mine' && Number(other?.atMs) > Number(own?.atMs) + CONCURRENT_MS)
       this.findings.push(`${mine} of ${device} won over ${theirs}, which was written later`)
-    const areOrdered = own?.past.has(theirs) === true || other?.past.has(mine) === true
+    // A device may have seen only the first version of a repeated write.
+    const hasSeenTheirs = own?.past.has(theirs) === true && other?.isRepeated !== true
+    const areOrdered = hasSeenTheirs || other?.past.has(mine) === true
     if (areOrdered && ![mine, theirs].some(this.#mayBeForgotten))
       this.findings.push(`${device} reports a conflict of ${mine} and ${theirs} at ${key}, but one had seen the other`)
   }

@@ -22,3 +22,15 @@ it.each([
   truth.judge(new Map([['a', second]]), true, 10_000)
   expect(truth.findings).toHaveLength(findings)
 })
+
+it.each([
+  ['reported if that value has one version', [100, 100], 1],
+  ['exempt if that value was sent twice', [100, 800], 0],
+] as const)('a conflict with a value that the device had seen is %s', (_, arrivalsMs, findings) => {
+  const truth = new DeviceTruth()
+  const theirs = truth.wrote('a', 'd1', undefined, 0)
+  for (const atMs of arrivalsMs) truth.arrived(theirs, atMs)
+  const mine = truth.wrote('a', 'd2', theirs, 900)
+  truth.told('d2', { key: 'a', mine, theirs, kept: 'mine', maybeApplied: false }, false)
+  expect(truth.findings).toHaveLength(findings)
+})
