@@ -80,6 +80,23 @@ describe('two nodes that have seen the same writes but have different entries', 
     expect(sent.slice(sent.indexOf('entriesRequest'))).toContain('digest')
   })
 
+  it('tell a node that holds a deleted value to compare too, even before the tombstone is collected', () => {
+    const [a, b, absent] = cluster(['a', 'b', 'c'] as const)
+    isolate(absent, a, b)
+    a.write('k', 'v')
+    runHeartbeats(2, a, b)
+    const value = a.replica.store.held('k') ?? expect.unreachable()
+    const revived = liveEntry('k', value.time, value.origin, Buffer.from('v'))
+    b.write('k')
+    runHeartbeats(2, a, b)
+    a.replica.store.clear('k')
+    a.replica.store.apply(revived)
+    b.command({ kind: 'sync', peer: 'a' })
+    const sent: string[] = []
+    while (deliverOnce(a, b)) sent.push(...b.sent.map(({ message }) => message.body.kind))
+    expect(sent.slice(sent.indexOf('entriesRequest'))).toContain('digest')
+  })
+
   it.each([
     { key: 'cache/k', writes: 1_000, isReported: false },
     { key: 'cache/k', writes: 10, isReported: true },
