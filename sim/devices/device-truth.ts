@@ -22,8 +22,11 @@ interface Write {
   readonly endsMs: number
   /** When a node accepted the write; `undefined` if no node has shown it. */
   arrivedMs: number | undefined
-  /** Whether its device has sent it again after a lost response, so that it has a second version. */
+  /** Whether it was applied twice, so that it has a second version. */
   isRepeated: boolean
+  /** Whether a page that is still open has its acknowledgement, and whether such a page has sent it again. */
+  isAcknowledged: boolean
+  isResentNeedlessly: boolean
   /** Whether the write was reported to an application in a conflict. */
   isReported: boolean
   /**
@@ -63,8 +66,9 @@ export class DeviceTruth {
   ): string {
     const value = `${key}${this.#writes.size + 1}`
     const past = new Set([value, ...(this.#writes.get(seen ?? '')?.past ?? [])])
-    const fate = { arrivedMs: undefined, isRepeated: false, isReported: false, isExcused: false }
-    this.#writes.set(value, { value, key, author, atMs, seen, past, endsMs: atMs + ttl, ...fate })
+    const fate = { arrivedMs: undefined, isReported: false, isExcused: false }
+    const repeats = { isRepeated: false, isAcknowledged: false, isResentNeedlessly: false }
+    this.#writes.set(value, { value, key, author, atMs, seen, past, endsMs: atMs + ttl, ...fate, ...repeats })
     return value
   }
 
@@ -89,6 +93,19 @@ export class DeviceTruth {
     write.isRepeated ||= write.author !== 'online' && atMs !== write.arrivedMs
   }
 
+  sent(value: string): void {
+    if (this.#writes.get(value)?.isAcknowledged) this.#mark(value, 'isResentNeedlessly')
+  }
+
+  acknowledged(value: string): void {
+    this.#mark(value, 'isAcknowledged')
+  }
+
+  /** A page that closes may not have saved its latest acknowledgements. */
+  closed(device: string): void {
+    for (const write of this.#writes.values()) if (write.author === device) write.isAcknowledged = false
+  }
+
   excuse(value: string): void {
     this.#mark(value, 'isExcused')
   }
@@ -106,8 +123,9 @@ export class DeviceTruth {
     const [own, other] = [this.#writes.get(mine), this.#writes.get(theirs)]
     if (kept === 'mine' && Number(other?.atMs) > Number(own?.atMs) + CONCURRENT_MS)
       this.findings.push(`${mine} of ${device} won over ${theirs}, which was written later`)
-    // A device may have seen only the first version of a repeated write.
-    const hasSeenTheirs = own?.past.has(theirs) === true && other?.isRepeated !== true
+    // After a lost response a write may get a second version, and this device may have seen only the first.
+    const hasUnseenVersion = other?.isRepeated === true && !other.isResentNeedlessly && other.author !== device
+    const hasSeenTheirs = own?.past.has(theirs) === true && !hasUnseenVersion
     const areOrdered = hasSeenTheirs || other?.past.has(mine) === true
     if (areOrdered && ![mine, theirs].some(this.#mayBeForgotten))
       this.findings.push(`${device} reports a conflict of ${mine} and ${theirs} at ${key}, but one had seen the other`)
@@ -148,7 +166,7 @@ export class DeviceTruth {
     }
   }
 
-  #mark(value: string, fate: 'isReported' | 'isExcused'): void {
+  #mark(value: string, fate: 'isReported' | 'isExcused' | 'isAcknowledged' | 'isResentNeedlessly'): void {
     const write = this.#writes.get(value)
     if (write !== undefined) write[fate] = true
   }

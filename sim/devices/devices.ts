@@ -145,7 +145,12 @@ export class Devices implements DeviceEvents {
         (version) => cluster.has(tab.node, version) === false && isKept(version),
       )
     cluster.count('deviceChangesSent')
+    if (change.kind === 'put') this.#truth.sent(string.decode(change.value))
     this.#rules.sent(device.name, change, this.#cluster.now(), !this.#disturbed.has(device) && !this.#hasCopies)
+  }
+
+  answered(_: Device, change: Change, error: HearsayError | undefined): void {
+    if (error === undefined && change.kind === 'put') this.#truth.acknowledged(string.decode(change.value))
   }
 
   arrived(value: string, time: number): void {
@@ -292,6 +297,7 @@ export class Devices implements DeviceEvents {
     // Without a journal, a page that closes before a change is saved loses it.
     for (const [value, author] of this.#unsaved) if (author === tab && !device.hasJournal) this.#excuse(value)
     this.#rules.closed(device.name, this.#cluster.now())
+    this.#truth.closed(device.name)
     this.#connectionFaults.delete(tab)
     device.kill(tab)
     const next = device.open(node)

@@ -24,12 +24,17 @@ it.each([
 })
 
 it.each([
-  ['reported if that value has one version', [100, 100], 1],
-  ['exempt if that value was sent twice', [100, 800], 0],
-] as const)('a conflict with a value that the device had seen is %s', (_, arrivalsMs, findings) => {
+  ['reported if that value has one version', [100, 100], false, 1],
+  ['exempt if that value was sent again after a lost response', [100, 800], false, 0],
+  ['reported if that value was sent again after its acknowledgement', [100, 800], true, 1],
+] as const)('a conflict with a value that the device had seen is %s', (_, arrivalsMs, isAnswered, findings) => {
   const truth = new DeviceTruth()
   const theirs = truth.wrote('a', 'd1', undefined, 0)
-  for (const atMs of arrivalsMs) truth.arrived(theirs, atMs)
+  for (const atMs of arrivalsMs) {
+    truth.sent(theirs)
+    truth.arrived(theirs, atMs)
+    if (isAnswered) truth.acknowledged(theirs)
+  }
   const mine = truth.wrote('a', 'd2', theirs, 900)
   truth.told('d2', { key: 'a', mine, theirs, kept: 'mine', maybeApplied: false }, false)
   expect(truth.findings).toHaveLength(findings)
