@@ -1,4 +1,7 @@
-/** An operator forgets a member that is only cut off. The others compact its count, while it keeps counting. */
+/**
+ * The rule `owner`: the cleanup of a counter keeps the increments of a member that was forgotten while it ran, and still
+ * removes all shards of a deleted counter.
+ */
 
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'

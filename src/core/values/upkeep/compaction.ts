@@ -25,7 +25,8 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const ended = shards.filter(horizon.hasEnded)
   const context = latest?.shard.context
   // The rule `owner`: only its own run may write `aloneAt` into a shard, so a running one takes over the reset.
-  const mustAdopt = !isThere && latest !== undefined && ended.includes(latest) && aloneSince(latest) === undefined
+  const deleting = deletingShardOf(counter)
+  const mustAdopt = deleting !== undefined && ended.includes(deleting) && aloneSince(deleting) === undefined
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (context !== undefined && isStable(context, stable)) {
     const own = isThere || mustAdopt ? [] : shards.filter(({ run }) => run === value.run)
@@ -56,12 +57,19 @@ function removeContained(
   removable: readonly RunShard[],
   stable: number,
 ): boolean {
-  const { shards, latest, isThere } = counter
+  const { shards, latest } = counter
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
   for (const one of needless) removeShard(value, one)
-  const isLast = !isThere && latest !== undefined && shards.length === needless.length + 1 && removable.includes(latest)
-  if (isLast) removeLastShard(value, latest, needless.length > 0 ? undefined : aloneSince(latest), stable)
-  return isLast || needless.length > 0
+  const hasRemoved = needless.length > 0
+  const last = shards.length === needless.length + 1 ? deletingShardOf(counter) : undefined
+  if (last === undefined || !removable.includes(last)) return hasRemoved
+  removeLastShard(value, last, hasRemoved ? undefined : aloneSince(last), stable)
+  return true
+}
+
+/** The shard with the latest reset, if the counter is deleted. */
+function deletingShardOf({ latest, isThere }: Counter): RunShard | undefined {
+  return isThere ? undefined : latest
 }
 
 /** Removes the last shard of a deleted counter, once every member knows that it has been the last since `aloneAt`. */
