@@ -3,7 +3,7 @@
  * together with the records after it, must lead to the same state as all records.
  */
 
-import { collectableFrom } from '../../../src/core/model/entry.ts'
+import { collectableFrom, compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { Replica } from '../../../src/core/replica.ts'
@@ -49,7 +49,13 @@ export function validPrefix({ ledger }: Scene): Checker {
           `the version vector of ${node.name} has ${origin} below ${time}, to which its records lead`,
         )
       }
-      const [mine, right] = [stateOf(replica, hasSalvage), stateOf(shadow, hasSalvage)]
+      // A checkpoint may have a staged entry among the held ones. The replay then sees it lose to a later write, whereas
+      // the records bring it back at its commit if that write was collected first.
+      const isRightlyGone = (entry: Entry): boolean =>
+        replica.store.held(entry.key) === undefined && wasOvertakenWhileStaged(entry, records)
+      const mine = stateOf(replica, replica.store.all(), hasSalvage)
+      const expected = shadow.store.all().filter((entry) => !isRightlyGone(entry))
+      const right = stateOf(shadow, expected, hasSalvage)
       const at = Math.max(mine.length, right.length)
       for (let i = 0; i < at; i++) {
         if (mine[i] === right[i]) continue
@@ -77,11 +83,26 @@ function lastingMembersIn(records: readonly LogRecord[]): readonly string[] {
   return [...names]
 }
 
+/** Whether a later write of its key was logged between the staging of this entry and the commit of that exchange. */
+function wasOvertakenWhileStaged(entry: Entry, records: readonly LogRecord[]): boolean {
+  const stagedIn = new Set<number>()
+  for (const record of records) {
+    if (record.kind === 'commit') stagedIn.delete(record.exchange)
+    if (record.kind !== 'stage' && record.kind !== 'write' && record.kind !== 'commit') continue
+    for (const other of record.entries) {
+      if (other.key !== entry.key) continue
+      const order = compareVersions(other, entry)
+      if (order > 0 && stagedIn.size > 0) return true
+      if (order === 0 && record.kind === 'stage') stagedIn.add(record.exchange)
+    }
+  }
+  return false
+}
+
 /** The state that must be equal, as lines of text. Entries at or below the collection floor do not count. */
-function stateOf(replica: Replica, hasSalvage: boolean): string[] {
-  const { store, coverage, floor, origin } = replica
-  const lines = store
-    .all()
+function stateOf(replica: Replica, entries: readonly Entry[], hasSalvage: boolean): string[] {
+  const { coverage, floor, origin } = replica
+  const lines = entries
     .filter((entry) => collectableFrom(entry) > floor)
     .map(({ kind, key, time, origin: by }) => `${key} ${kind} ${time} ${by}`)
   for (const [by, time] of coverage.latestWrites.toEntries()) if (by !== origin) lines.push(`W ${by} ${time}`)

@@ -67,21 +67,9 @@ export class Removals {
    * Removes values before the commit. The floor rises with them, so that peers that missed the deletes must reconcile.
    */
   #removeAhead(removals: readonly Entry[], now: Now): void {
-    const { state, effects } = this.#context
-    const removed = state.keysRemovedBy(removals)
+    const removed = this.#context.state.keysRemovedBy(removals)
     if (removed.length === 0) return
     this.#lostRenewals.noteRemovedAhead(removed)
-    const { floor } = this
-    effects.append({
-      kind: 'reconciled',
-      exchange: 0,
-      removed,
-      entries: [],
-      versionVector: [],
-      latestWrites: [],
-      floor,
-    })
-    effects.notify(state.override(removed, [], now))
-    state.adoptFloor(floor)
+    this.#staging.override({ removed, entries: [], floor: this.floor }, now)
   }
 }

@@ -214,18 +214,7 @@ export class Resolution {
 
   /** A commit would skip these entries, since they are not new. */
   #repair(entries: readonly Entry[], now: Now): void {
-    if (entries.length === 0) return
-    const { state, effects } = this.#context
-    effects.append({
-      kind: 'reconciled',
-      exchange: 0,
-      removed: [],
-      entries,
-      versionVector: [],
-      latestWrites: [],
-      floor: 0,
-    })
-    effects.notify(state.override([], entries, now))
+    if (entries.length > 0) this.staging.override({ removed: [], entries, floor: 0 }, now)
   }
 }
 

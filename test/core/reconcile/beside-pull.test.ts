@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { type Shortage, TransferRoom } from '../../../src/core/memory/transfer-room.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { cluster, runAlone } from '../clusters.ts'
-import { keysOf, put } from '../memory/short-memory.ts'
+import { keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const OPTIONS = { replica: { pieceBytesMax: 200, pieceWindow: 2 } }
@@ -83,5 +83,24 @@ describe('a reconciliation removes a deleted value that a concurrent pull', () =
     nodes.author.sync()
     reconcileAroundPull(nodes, 'none')
     expect(nodes.requester.read('k')).toBeUndefined()
+  })
+})
+
+describe('a checkpoint that begins during a pull, and is read after its commit,', () => {
+  it('keeps a staged value whose predecessor a reconciliation has removed meanwhile', () => {
+    const { requester, author, deleter } = pulling([OVERWRITE, ...FILLERS])
+    // This delete is older than the overwrite.
+    deleter.write('k', undefined)
+    deleter.writeAll(keysOf('own', 30).map((key) => put(key, 2_000)))
+    runAlone(4, deleter, author, requester)
+    for (const { name } of [author, requester]) deleter.command({ kind: 'forget', name })
+    runAlone(5, deleter, author, requester)
+
+    const checkpoint = requester.replica.snapshot()
+    const loggedCount = requester.records.length
+    withShortage('all', () => exchangeUntil(requester, deleter, () => requester.read('k') === undefined))
+    exchangeUntil(requester, author, () => requester.read('k') === 'x')
+    const folder = [...{ [Symbol.iterator]: () => checkpoint }, ...requester.records.slice(loggedCount)]
+    expect(restarted(requester, folder).read('k')).toBe('x')
   })
 })
