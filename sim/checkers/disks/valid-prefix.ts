@@ -3,7 +3,13 @@
  * together with the records after it, must lead to the same state as all records.
  */
 
-import { collectableFrom, compareVersions, type Entry } from '../../../src/core/model/entry.ts'
+import {
+  collectableFrom,
+  compareWrites,
+  type Entry,
+  isSameEntry,
+  type WrittenEntry,
+} from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { Replica } from '../../../src/core/replica.ts'
@@ -83,18 +89,21 @@ function lastingMembersIn(records: readonly LogRecord[]): readonly string[] {
   return [...names]
 }
 
-/** Whether a later write of its key was logged between the staging of this entry and the commit of that exchange. */
+/** Whether a later write of its key took effect between the staging of this entry and the commit of that exchange. */
 function wasOvertakenWhileStaged(entry: Entry, records: readonly LogRecord[]): boolean {
+  const isLater = (other: WrittenEntry): boolean => other.key === entry.key && compareWrites(other, entry) > 0
   const stagedIn = new Set<number>()
+  const stagedLaterIn = new Set<number>()
+  const overtakenIn = new Set<number>()
   for (const record of records) {
-    if (record.kind === 'commit') stagedIn.delete(record.exchange)
-    if (record.kind !== 'stage' && record.kind !== 'write' && record.kind !== 'commit') continue
-    for (const other of record.entries) {
-      if (other.key !== entry.key) continue
-      const order = compareVersions(other, entry)
-      if (order > 0 && stagedIn.size > 0) return true
-      if (order === 0 && record.kind === 'stage') stagedIn.add(record.exchange)
+    if (record.kind === 'stage') {
+      if (record.entries.some((other) => isSameEntry(other, entry))) stagedIn.add(record.exchange)
+      if (record.entries.some(isLater)) stagedLaterIn.add(record.exchange)
     }
+    if (record.kind !== 'write' && record.kind !== 'commit') continue
+    if (record.kind === 'commit' && overtakenIn.has(record.exchange)) return true
+    const commitsLater = record.kind === 'commit' && stagedLaterIn.has(record.exchange)
+    if (commitsLater || record.entries.some(isLater)) for (const exchange of stagedIn) overtakenIn.add(exchange)
   }
   return false
 }

@@ -4,10 +4,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Checkpoint } from '../../../src/core/lifecycle/checkpoint-records.ts'
 import { isSpared } from '../../../src/core/model/collection.ts'
+import { collectableFrom, type Entry } from '../../../src/core/model/entry.ts'
 import { HLC_MAX, HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
+import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { depth } from '../../support/depth.ts'
-import { cluster } from '../clusters.ts'
+import { cluster, runAlone } from '../clusters.ts'
 import { absentMember, checkpointOf, entriesOf, keysOf, put, TINY_BACKLOG } from '../memory/short-memory.ts'
 import {
   deliverAll,
@@ -35,6 +37,7 @@ const anAction = fc.oneof(
     }),
   },
   fc.record({ heartbeats: fc.constantFrom(1, 6) }),
+  fc.record({ isLinked: fc.boolean() }),
 )
 type Action = typeof anAction extends fc.Arbitrary<infer T> ? T : never
 const someActions = fc.array(anAction, { maxLength: 16, size: 'max' })
@@ -48,6 +51,7 @@ class Story {
     KEYS.slice(4).map((key) => put(key, 1)),
   )
   readonly node = this.#nodes[0]
+  #isLinked = true
 
   constructor(actions: readonly Action[]) {
     for (const action of actions) this.act(action)
@@ -55,9 +59,19 @@ class Story {
 
   act(action: Action): void {
     const [a, b] = this.#nodes
-    if ('heartbeats' in action) runHeartbeats(action.heartbeats, a, b)
+    if ('isLinked' in action) this.#link(action.isLinked)
+    else if ('heartbeats' in action) (this.#isLinked ? runHeartbeats : runAlone)(action.heartbeats, a, b)
     else this.#nodes[action.side]?.write(action.key, action.text, action.ttlMs)
-    deliverAll(a, b)
+    if (this.#isLinked) deliverAll(a, b)
+  }
+
+  #link(isLinked: boolean): void {
+    const [a, b] = this.#nodes
+    if (isLinked === this.#isLinked) return
+    this.#isLinked = isLinked
+    for (const node of [a, b]) node.sent = []
+    if (isLinked) linkAll(a, b)
+    else unlinkAll(a, b)
   }
 
   /** The keys whose garbage this node would keep for the absent member. */
@@ -136,7 +150,7 @@ describe('a checkpoint', () => {
           expect(entriesOf(again)).toEqual(entriesOf(node))
           expect(story.sparedAt(again)).toEqual(story.sparedAt(node))
           expect(again.replica.floor).toEqual(node.replica.floor)
-          expect(again.replica.conflicts.count).toBe(0)
+          expect(again.replica.conflicts.count).toBeLessThanOrEqual(node.replica.conflicts.count)
         }
       }),
       { numRuns: depth(5, 1_000) },
@@ -166,6 +180,44 @@ describe('a checkpoint', () => {
   })
 })
 
+describe('a checkpoint during which an older value arrives, and its winner is collected,', () => {
+  function collecting(winner: Change) {
+    const [a, b] = cluster(['a', 'b'] as const)
+    unlinkAll(a, b)
+    b.write('k', 'older')
+    b.sync()
+    b.sent = []
+    runAlone(1, a, b)
+    a.write('k', 'newer')
+    a.writeAll([winner])
+    const reader = new Reader(a)
+    reader.readUntil('vector')
+    linkAll(a, b)
+    deliverAll(a, b)
+    runHeartbeats(10, a, b)
+    expect(a.replica.store.held('k')).toBeUndefined()
+    return { node: a, reader }
+  }
+
+  it.each<Change>([
+    { kind: 'delete', key: 'k' },
+    { kind: 'touch', key: 'k', ttlMs: 500 },
+  ])('does not revive that value after a $kind', (winner) => {
+    const { node, reader } = collecting(winner)
+    reader.read()
+    expect(entriesOf(replayed(node, reader.folder))).toEqual([])
+    expect(replayed(node, reader.mixed).read('k')).toBeUndefined()
+    expect(node.replica.store.collectedWinners.size).toBe(0)
+  })
+
+  it('does not revive it in a backup that is frozen afterwards', () => {
+    const { node, reader } = collecting({ kind: 'delete', key: 'k' })
+    reader.freeze()
+    reader.read()
+    expect(replayed(node, reader.mixed).read('k')).toBeUndefined()
+  })
+})
+
 describe('a frozen checkpoint', () => {
   it('restores the entries as of the freeze when replayed with the records logged until then', () => {
     fc.assert(
@@ -182,10 +234,14 @@ describe('a frozen checkpoint', () => {
         readAlong(reads)
         reader.freeze()
         const expected = entriesOf(node)
+        const { floor } = node.replica
         readAlong(frozenReads)
         reader.read()
         const { replica } = replayed(node, reader.mixed)
-        expect(entriesOf(replayed(node, reader.mixed))).toEqual(expected)
+        // A collected entry that has defeated a value follows the record of its collection, and waits for the next one.
+        const isCollected = (entry: Entry): boolean =>
+          collectableFrom(entry) <= floor && !expected.some(({ key }) => key === entry.key)
+        expect(entriesOf(replayed(node, reader.mixed)).filter((entry) => !isCollected(entry))).toEqual(expected)
         expect(expected.filter((entry) => !replica.coverage.versionVector.covers(entry))).toEqual([])
         expect(node.replica.store.snapshotBytes).toBe(0)
       }),
