@@ -304,6 +304,32 @@ describe('a checkpoint that begins during a pull', () => {
     for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(a, log))).toEqual(entriesOf(b))
   })
 
+  it('does not revive a pushed value that a staged delete replaces, if the delete is collected before it is read', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { ...SMALL_RECORDS, pieceWindow: 2 } })
+    unlinkAll(a, b, c)
+    runAlone(1, a, b, c)
+    linkAll(a, c)
+    deliverAll(a, c)
+    c.write('k', 'older')
+    c.sync()
+    b.advance(5)
+    b.write('k', undefined)
+    b.writeAll(KEYS.map((key) => put(key, 2)))
+    b.sync()
+    b.sent = []
+    linkAll(a, b)
+    deliverUntilStaged(1, a, b)
+    const reader = new Reader(a)
+    deliverOnce(a, c)
+    expect(a.read('k')).toBe('older')
+    deliverAll(a, b)
+    linkAll(b, c)
+    runHeartbeats(10, a, b, c)
+    expect(a.replica.store.held('k')).toBeUndefined()
+    reader.read()
+    expect(replayed(a, reader.folder).read('k')).toBeUndefined()
+  })
+
   /** A new node has staged the first pieces of its copy. */
   function joining(): readonly [ReplicaBench, ReplicaBench] {
     const replica = { ...SMALL_RECORDS, pieceWindow: 2 }
