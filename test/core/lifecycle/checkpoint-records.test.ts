@@ -196,7 +196,7 @@ describe('a checkpoint during which an older value arrives, and its winner is co
     deliverAll(a, b)
     runHeartbeats(10, a, b)
     expect(a.replica.store.held('k')).toBeUndefined()
-    return { node: a, reader }
+    return { node: a, peer: b, reader }
   }
 
   it.each<Change>([
@@ -208,6 +208,14 @@ describe('a checkpoint during which an older value arrives, and its winner is co
     expect(entriesOf(replayed(node, reader.folder))).toEqual([])
     expect(replayed(node, reader.mixed).read('k')).toBeUndefined()
     expect(node.replica.store.collectedWinners.size).toBe(0)
+  })
+
+  it('omits that winner from a backup if a later entry has been collected too', () => {
+    const { node, peer, reader } = collecting({ kind: 'touch', key: 'k', ttlMs: 500 })
+    node.write('k', undefined)
+    runHeartbeats(10, node, peer)
+    reader.read()
+    for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(node, log))).toEqual([])
   })
 
   it('does not revive it in a backup that is frozen afterwards', () => {
