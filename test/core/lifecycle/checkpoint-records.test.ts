@@ -226,6 +226,43 @@ describe('a checkpoint during which an older value arrives, and its winner is co
   })
 })
 
+describe('a checkpoint during which an older value arrives, and a reconciliation removes its winner,', () => {
+  it('does not keep that value once the restarted node has reached a peer', () => {
+    const nodes = cluster(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = nodes
+    const runGroup = (heartbeats: number, ...group: ReplicaBench[]): void => {
+      unlinkAll(...nodes)
+      for (const node of nodes) node.sent = []
+      linkAll(...group)
+      runHeartbeats(heartbeats, ...group)
+      runAlone(heartbeats, ...nodes.filter((node) => !group.includes(node)))
+    }
+    b.write('k', 'older')
+    runGroup(2, b, d)
+    a.write('k', 'newer')
+    runGroup(2, a, c)
+    a.write('k')
+    runGroup(4, a, b)
+    for (const name of ['c', 'd']) a.command({ kind: 'forget', name })
+    runGroup(8, a, b)
+    expect(nodes.map((node) => node.read('k'))).toEqual([undefined, undefined, 'newer', 'older'])
+
+    const reader = new Reader(c)
+    runGroup(2, c, d)
+    runGroup(3, a, b, c)
+    expect(c.replica.store.held('k')).toBeUndefined()
+    reader.read()
+    unlinkAll(...nodes)
+
+    const restarted = replayed(c, reader.folder)
+    expect(restarted.read('k')).toBe('older')
+    restarted.sync()
+    linkAll(a, b, restarted)
+    runHeartbeats(3, a, b, restarted)
+    for (const node of [a, b, restarted]) expect(node.read('k')).toBeUndefined()
+  })
+})
+
 describe('a frozen checkpoint', () => {
   it('restores the entries as of the freeze when replayed with the records logged until then', () => {
     fc.assert(
