@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { decidingRequest, type ExpiryCall } from '../../../sim/oracle/latest-request.ts'
 import { isSeen } from '../../../sim/oracle/value-ledger.ts'
 import type { Version } from '../../../src/core/model/entry.ts'
-import { EXPIRY_MARKER } from '../../../src/core/model/hidden-key.ts'
+import { EXPIRY_MARKER, elementOf } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
 import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
@@ -78,7 +78,7 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const isRequest = change.kind === 'put' || change.kind === 'touch'
   const endMs = isRequest && change.ttlMs !== undefined ? node.wallMs + change.ttlMs : NEVER_MS
   const role = node.value(key).type === undefined ? 'end' : roleOf(change)
-  const markers = node.value(key).element(EXPIRY_MARKER).shards
+  const markers = node.value(key).markers.entries.filter((entry) => elementOf(entry.key) === EXPIRY_MARKER)
   const recreates = begins && !isRequest && markers.some((one) => one.origin === node.origin && one.time > before)
   const marksDelete = node.value(key).markers.deletedAt > deletedAt
   const facts = { begins, version, seen, endMs, recreates, marksDelete }
@@ -152,6 +152,16 @@ it('converges if a request races with a new value on a node where another node h
     { at: 0, changes: [put('f0')], next: 'nothing' },
   ]
   expectModelExpiry([], steps, 1)
+})
+
+it('converges if the node that creates such a value has never written a shard', () => {
+  const steps: readonly Step[] = [
+    { at: 1, changes: [add('f0')], next: 'all' },
+    { at: 2, changes: [touch(200_000), put('f1')], next: 'pair' },
+    { at: 1, changes: [remove('f0')], next: 'pair' },
+    { at: 0, changes: [put('f1')], next: 'nothing' },
+  ]
+  expectModelExpiry([], steps, 0)
 })
 
 it('converges if a request races with a put over a large counter, and with a delete of that put', () => {
