@@ -33,7 +33,7 @@ export async function write(plan: Plan): Promise<void> {
   const began = prefixOf((await foundIn(node)).state, operations, least, most)
   note('shown', began)
   const stop = Math.min(began + plan.count, plan.writes)
-  for (let at = began; at < stop; ) {
+  for (let at = began; at < stop;) {
     const end = Math.min(groupEnd(at, plan.writes), stop)
     note('issue', end)
     await Promise.all(

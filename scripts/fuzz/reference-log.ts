@@ -161,7 +161,7 @@ function describe(
 function placesIn(file: string, content: Uint8Array): Omit<ReferenceRecord, 'record'>[] {
   const bytes = Buffer.from(content)
   const places: Omit<ReferenceRecord, 'record'>[] = []
-  for (let offset = bytes.readUInt16LE(10); offset < bytes.length; ) {
+  for (let offset = bytes.readUInt16LE(10); offset < bytes.length;) {
     const end = offset + FRAME_BYTES + bytes.readUInt32LE(offset + 4)
     const position = Number(bytes.readBigUInt64LE(offset + 8))
     const unsynced = bytes.readUInt32LE(offset + 16)

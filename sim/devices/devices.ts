@@ -99,7 +99,7 @@ export class Devices implements DeviceEvents {
     // Each rare action is disabled in half of the seeds, so that its exemptions do not mask bugs in every run.
     const steps = this.#steps().filter(([weight]) => weight > 1 || this.#chance(0.5))
     const total = steps.reduce((sum, [weight]) => sum + weight, 0)
-    for (const endMs = cluster.now() + forMs; cluster.now() < endMs; ) {
+    for (const endMs = cluster.now() + forMs; cluster.now() < endMs;) {
       await cluster.sleep(cluster.random() * 2 * PAUSE_MS)
       this.#diskFailures.advance(cluster.now())
       const device = this.#any(this.#devices)
@@ -438,7 +438,7 @@ export class Devices implements DeviceEvents {
     void cluster.heal()
     await Promise.all(this.#writes)
     let difference = await this.#difference()
-    for (const untilMs = cluster.now() + AGREE_MS; typeof difference === 'string' && cluster.now() < untilMs; ) {
+    for (const untilMs = cluster.now() + AGREE_MS; typeof difference === 'string' && cluster.now() < untilMs;) {
       await cluster.sleep(500)
       for (const device of this.#devices) for (const tab of device.tabs) this.#decide(device, tab, 'mine')
       difference = await this.#difference()

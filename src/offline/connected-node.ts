@@ -97,7 +97,7 @@ export class ConnectedNode {
   async freshAt(momentMs: number): Promise<void> {
     const { bytes, clock } = this.device
     const read = async () => bytes.read(`${this.prefixes[0] ?? ''}${PROBE}`, false, this.options)
-    for (let pauseMs = PAUSE_MS; ; ) {
+    for (let pauseMs = PAUSE_MS; ;) {
       const stalenessMs = (await read().catch(() => undefined))?.stalenessMs ?? Number.POSITIVE_INFINITY
       const waitedMs = clock.monoMs() - momentMs
       if (waitedMs >= stalenessMs) return

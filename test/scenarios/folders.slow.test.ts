@@ -66,9 +66,7 @@ describe('a node', () => {
     expect((await n3.admin.status()).origin).not.toBe(former)
     await untilStable(nodes)
   })
-})
 
-describe('a node', () => {
   it('with a folder that was set back to an older copy begins a new run, and loses nothing that other nodes have', async () => {
     const { cluster, nodes, n1, n3, dataDir } = await filledCluster(PATIENT)
     await cluster.stop('n3')

@@ -10,8 +10,7 @@ import { Subprocess } from '../../support/subprocess.ts'
 import { type Requirements, WAIT_MS } from './store.ts'
 
 export type Installation =
-  | { readonly kind: 'complete'; readonly versions: string }
-  | { readonly kind: 'incomplete'; readonly advice: string }
+  { readonly kind: 'complete'; readonly versions: string } | { readonly kind: 'incomplete'; readonly advice: string }
 
 export function inspect(home: string, { program, versionMin, advice, packages }: Requirements): Installation {
   const { stdout } = spawnSync(program, ['--version'], { encoding: 'utf8', env: environmentOf(home) })

@@ -129,7 +129,7 @@ async function browse(user: Actor): Promise<void> {
     const key = `session/${user.id}`
     await user.put(key, SESSION_BYTES, ttl)
     let isAbandoned = false
-    for (let misses = 0; misses < missesMax && loggedOut === undefined && (await user.next(RENEWAL_MS)); ) {
+    for (let misses = 0; misses < missesMax && loggedOut === undefined && (await user.next(RENEWAL_MS));) {
       isAbandoned ||= user.rng() < ABANDON_SHARE
       if (isAbandoned) misses++
       else if (user.rng() < LOGOUT_SHARE && (await user.finds(key))) {

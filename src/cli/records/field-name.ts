@@ -14,7 +14,7 @@ export function matchListed(items: readonly string[], names: readonly string[]):
   const separate = items.map((item) => matchName(item, names))
   if (separate.every((name) => names.includes(name))) return separate
   const matches: string[] = []
-  for (let at = 0; at < items.length; ) {
+  for (let at = 0; at < items.length;) {
     const isListedHere = (name: string): boolean =>
       name.includes(',') && itemsOf(name).every((item, n) => item === items[at + n]?.toLowerCase())
     const joined = names.find(isListedHere)

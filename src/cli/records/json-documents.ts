@@ -15,7 +15,7 @@ const MAP_NOTE = 'the input is one object: each of its names becomes a key'
 /** `keyField` is the field that contains the key, or `undefined` for records with a `key`. */
 export function* readJsonDocuments(text: string, keyField: string | undefined): Generator<RecordLine> {
   const toLine = lineFinder(text)
-  for (let at = skipSpace(text, 0); at < text.length; ) {
+  for (let at = skipSpace(text, 0); at < text.length;) {
     const end = yield* text[at] === '[' ? arrayItems(text, at, toLine) : objectItems(text, at, toLine, keyField)
     at = skipSpace(text, end)
   }

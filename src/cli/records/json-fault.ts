@@ -43,7 +43,7 @@ function firstInvalidToken(json: string): { readonly at: number; readonly expect
   const closers: string[] = []
   let expected: Expected = 'value'
   let mayClose = false
-  for (let at = skipSpace(json, 0); ; ) {
+  for (let at = skipSpace(json, 0); ;) {
     const letter = json.charAt(at)
     const opens: boolean = expected === 'value' && (letter === '{' || letter === '[')
     let end: number | undefined = at + 1

@@ -214,7 +214,7 @@ abstract class Collection<V> extends MergedValue {
   /** Yields the query for each page and receives its result. Returns the elements of all pages. */
   *#pages({ scores, limit }: PartsQuery): Generator<PartsQuery, Parts['elements'], Parts> {
     const all = new Map<string, Content>()
-    for (let next: Partial<PartsQuery> = { scores }; ; ) {
+    for (let next: Partial<PartsQuery> = { scores }; ;) {
       const parts = yield { ...next, limit: Math.min(PAGE_ELEMENTS, limit - all.size) }
       for (const [after, content] of this.elementsIn(parts)) {
         all.set(after, content)

@@ -35,9 +35,7 @@ export interface Changed {
 
 /** `threw` carries an error of the caller's function, and `failed` an error of the store. */
 export type Outcome =
-  | Changed
-  | { readonly kind: 'unchanged' }
-  | { readonly kind: 'threw' | 'failed'; readonly error: unknown }
+  Changed | { readonly kind: 'unchanged' } | { readonly kind: 'threw' | 'failed'; readonly error: unknown }
 
 type Outcomes = ReadonlyMap<Update, Outcome>
 type Write = Pick<Changed, 'bytes' | 'expiry'>

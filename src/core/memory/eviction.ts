@@ -123,7 +123,7 @@ export class Eviction {
     const { options, effects } = this.#context
     const visitsMax = options.sliceEntriesMax + addedBytes / BYTES_PER_VISIT
     this.#isStuck = false
-    for (let visits = 0; visits < (this.#isAbove(FULL_SHARE) ? visitsMax : options.sliceEntriesMax); ) {
+    for (let visits = 0; visits < (this.#isAbove(FULL_SHARE) ? visitsMax : options.sliceEntriesMax);) {
       const visited = this.#collect(now) || this.#evict(now)
       if (visited === 0) {
         this.#isStuck = this.#isAbove(1) && !this.#parts.memory.backlog.canCollectCache

@@ -52,7 +52,7 @@ export function fieldJson(content: Content): string {
 function textOf(bytes: Uint8Array): string {
   let valid: Uint8Array | undefined
   let end = 0
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = sequenceLength(bytes, at)
     if (length === 0) {
       valid ??= withRoom(bytes.subarray(0, at), REPLACEMENT.length * (bytes.length - at))

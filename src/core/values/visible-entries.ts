@@ -203,7 +203,7 @@ export class VisibleEntries {
 
   /** The keys of the merged values in a range, in order. */
   *#owners(range: KeyRange, reverse: boolean): Generator<string, undefined> {
-    for (let rest = keys.hiddenRange(range); ; ) {
+    for (let rest = keys.hiddenRange(range); ;) {
       let owner: string | undefined
       this.#store.walk(rest, reverse, ({ key }) => {
         owner = keys.isHiddenKey(key) ? keys.ownerOf(key) : undefined

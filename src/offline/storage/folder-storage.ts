@@ -16,9 +16,7 @@ const FILES = /^(store|entries)(\.new|\.damaged)?$/
 
 /** Format 1 has records in `store`. */
 type Line =
-  | { readonly kind: 'format'; readonly format: number }
-  | ({ readonly kind: 'record' } & EntriesRecord)
-  | StoreLine
+  { readonly kind: 'format'; readonly format: number } | ({ readonly kind: 'record' } & EntriesRecord) | StoreLine
 
 export class FolderStorage implements DeviceStorage {
   damage: string | undefined

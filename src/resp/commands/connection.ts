@@ -108,7 +108,7 @@ function hello(session: RespSession, args: Args): void {
   if (version === undefined) throw new RespError('ERR Protocol version is not an integer or out of range')
   if (version !== 2 && version !== 3) throw new RespError('NOPROTO unsupported protocol version')
   let name: string | undefined
-  for (let index = 2; index < args.length; ) {
+  for (let index = 2; index < args.length;) {
     const option = optionAt(args, index)
     if (option === 'auth' && index + 2 < args.length) {
       // A client may still be configured with the password of a Redis server. A node without a secret ignores it.

@@ -15,14 +15,7 @@ import { ValueSlab } from '../../core/store/table/value-slab.ts'
  * directly, which avoids building temporary arrays for a long list.
  */
 export type Packable =
-  | undefined
-  | null
-  | boolean
-  | number
-  | string
-  | Uint8Array
-  | readonly Packable[]
-  | ((writer: FrameWriter) => void)
+  undefined | null | boolean | number | string | Uint8Array | readonly Packable[] | ((writer: FrameWriter) => void)
 
 const CAPACITY_MIN = 1024
 /** The largest buffer that is reused. It is well above a full page or push, which ends shortly after 256 KiB. */

@@ -41,7 +41,7 @@ function pairOf(size: number, seed: number): { local: Weights; remote: Weights; 
 
 /** A simple decoder: peels cells in repeated scans until nothing changes. Returns whether no difference is left. */
 function peeled(cells: Cells): boolean {
-  for (let again = true; again; ) {
+  for (let again = true; again;) {
     again = false
     for (let cell = 0; cell < cells.count; cell++) {
       const [a = 0, b = 0, c = 0] = cells.sums.subarray(3 * cell, 3 * cell + 3)

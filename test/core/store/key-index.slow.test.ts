@@ -172,7 +172,7 @@ describe('a key index', () => {
     for (let i = 0; i < 15_000; i++) bench.add(keyAt(i))
     for (let i = 0; i < 15_000; i++) bench.remove(keyAt(i))
     const freed: number[] = []
-    for (let goesOn = true; goesOn; )
+    for (let goesOn = true; goesOn;)
       freed.push(
         bench.calls('free', () => {
           goesOn = bench.keys.advance()

@@ -100,8 +100,7 @@ interface CatchUpReport {
 }
 
 type ChannelEvent<V = unknown> =
-  | { readonly type: 'gap' }
-  | { readonly type: 'message'; readonly channel: string; readonly value: V }
+  { readonly type: 'gap' } | { readonly type: 'message'; readonly channel: string; readonly value: V }
 
 interface Client<V = unknown> extends Store<V>, Elections<V> {
   readonly admin: Admin

@@ -120,7 +120,7 @@ export class SortedRows {
     const blocks = this.#blocks
     let [at, index] = [0, rank]
     if (2 * rank < this.size) while (index >= (blocks[at]?.length ?? 0)) index -= blocks[at++]?.length ?? 0
-    else for (at = blocks.length, index -= this.size; index < 0; ) index += blocks[--at]?.length ?? 0
+    else for (at = blocks.length, index -= this.size; index < 0;) index += blocks[--at]?.length ?? 0
     return (at << INDEX_BITS) + index
   }
 

@@ -268,7 +268,7 @@ export class EntryRecords extends RecordReader {
     if (chunk < 0) return false
     if (chunks.releaseIfDead(chunk)) this.#released(chunk)
     const words = this.words[chunk] ?? NO_WORDS
-    for (let left = examined; left > 0 && this.#emptyingChunk === chunk; ) {
+    for (let left = examined; left > 0 && this.#emptyingChunk === chunk;) {
       const at = this.#emptyingAt
       const size = sizeAt(words, at)
       const row = words[at] ?? 0

@@ -119,7 +119,7 @@ function readLongKey(bytes: Uint8Array, start: number, length: number): string {
   let text = ''
   let units: number[] = []
   const end = start + length
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     if (units.length >= UNITS_MAX) {
       text += String.fromCharCode.apply(undefined, units)
       units = []
