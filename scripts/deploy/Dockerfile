@@ -2,7 +2,7 @@
 #
 #   docker build -f scripts/deploy/Dockerfile -t hearsay .
 
-ARG NODE_IMAGE=node:22-slim
+ARG NODE_IMAGE=node:26-slim
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /source

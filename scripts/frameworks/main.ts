@@ -1,6 +1,7 @@
 /**
  * `npm run frameworks -- [names…]`: runs the example applications of docs/frameworks.md with the real frameworks, in
- * development and in production. It installs them outside of the repository, and needs Node.js 24 and a POSIX shell.
+ * development and in production. It installs them outside of the repository, and needs a POSIX shell and Node.js 24
+ * or later.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs'
