@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Entry } from '../../../src/core/model/entry.ts'
-import { isEntryEvent } from '../../../src/core/model/watch-event.ts'
+import { isEntryEvent, type WatchEvent } from '../../../src/core/model/watch-event.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { WatchCursor } from '../../../src/core/state/watch-cursors.ts'
 import { depth } from '../../support/depth.ts'
@@ -63,7 +63,7 @@ class Watcher {
       ([origin, time]) => time <= Math.min(coverage.versionVector.get(origin), reached),
     )
     const changes = coversAll ? watchCursors.changesSince(cursor, {}) : 'behind'
-    if (typeof changes === 'string') {
+    if (typeof changes === 'string' || this.#hasUnconfirmedExpiry(lastEvents, changes)) {
       this.#begin(node)
       return
     }
@@ -77,6 +77,13 @@ class Watcher {
     }
     this.#received = node.shown.length
     this.#compare()
+  }
+
+  /** Like the client, the watcher begins again unless the node has an event for each key that expired after the cursor. */
+  #hasUnconfirmedExpiry(atCursor: ReadonlyMap<string, Entry>, changes: readonly WatchEvent[]): boolean {
+    return [...this.#lastEvents.values()]
+      .filter((event) => event.kind === 'tombstone' && event.expiresAt !== undefined)
+      .some((expiry) => expiry !== atCursor.get(expiry.key) && !changes.some(({ key }) => key === expiry.key))
   }
 
   #begin(node: ReplicaBench): void {
@@ -109,6 +116,18 @@ class Watcher {
   }
 }
 
+/** A touch lets a value expire at one node, and the watcher moves on to a node that lacks the touch. */
+const EXPIRY_AT_ONE_NODE = [
+  { verb: 'write', at: 0, key: 'q' },
+  { verb: 'beat', at: 0, key: 'q' },
+  'follow' as const,
+  { verb: 'touch', at: 2, key: 'q' },
+  { verb: 'cut', at: 2, key: 'q' },
+  ...Array.from({ length: 3 }, () => ({ verb: 'beat', at: 0, key: 'q' })),
+  'move 2' as const,
+  'move 0' as const,
+]
+
 describe('a cursor', () => {
   it('leaves no gap at any node after any events', () => {
     const step = fc.oneof({ weight: 3, arbitrary: anAction }, fc.constantFrom('follow', 'move 0', 'move 1', 'move 2'))
@@ -122,7 +141,7 @@ describe('a cursor', () => {
           else watcher.move(trio.nodes[Number(act.at(-1))] as ReplicaBench)
         }
       }),
-      { numRuns: depth(20, 60) },
+      { numRuns: depth(20, 60), examples: [[EXPIRY_AT_ONE_NODE]] },
     )
   })
 
