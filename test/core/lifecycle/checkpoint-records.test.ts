@@ -128,14 +128,14 @@ class Reader {
   }
 }
 
-function replayed({ name, wallMs }: ReplicaBench, log: readonly LogRecord[]): ReplicaBench {
-  return new ReplicaBench(name, { log, wallMs })
+function replayed({ name, wallMs }: ReplicaBench, log: readonly LogRecord[], loadsValues = false): ReplicaBench {
+  return new ReplicaBench(name, { log, wallMs, loadsValues })
 }
 
 describe('a checkpoint', () => {
   it('restores the same entries and spared keys as the whole log, while writes and early collections continue', () => {
     fc.assert(
-      fc.property(someActions, someReads, (before, reads) => {
+      fc.property(someActions, someReads, fc.boolean(), (before, reads, loadsValues) => {
         const story = new Story(before)
         const { node } = story
         const reader = new Reader(node)
@@ -146,7 +146,7 @@ describe('a checkpoint', () => {
         }
         reader.read()
         for (const log of [node.records, reader.folder]) {
-          const again = replayed(node, log)
+          const again = replayed(node, log, loadsValues)
           expect(entriesOf(again)).toEqual(entriesOf(node))
           expect(story.sparedAt(again)).toEqual(story.sparedAt(node))
           expect(again.replica.floor).toEqual(node.replica.floor)
@@ -155,6 +155,33 @@ describe('a checkpoint', () => {
       }),
       { numRuns: depth(5, 1_000) },
     )
+  })
+
+  it.each([
+    { read: 'before and after', records: 5 },
+    { read: 'only after', records: 0 },
+  ])('causes no conflict if a key is removed and written anew, and it reads the key $read', ({ records }) => {
+    const write = (side: number, text?: 'x') => ({ side, key: 'k0003', text, ttlMs: undefined })
+    const story = new Story(records > 0 ? [write(0, 'x')] : [])
+    const reader = new Reader(story.node)
+    reader.readUntil('vector')
+    if (records === 0) story.act(write(0, 'x'))
+    reader.read(records)
+    for (const action of [write(0), { heartbeats: 6 }, write(1, 'x')] as Action[]) story.act(action)
+    reader.read()
+    for (const loadsValues of [false, true])
+      expect(replayed(story.node, reader.folder, loadsValues).replica.conflicts.count).toBe(0)
+  })
+
+  it('lets a restart find a conflict of the log behind it again', () => {
+    const write = (side: number) => ({ side, key: 'k0003', text: 'x' as const, ttlMs: undefined })
+    const story = new Story([{ isLinked: false }, write(1), { heartbeats: 1 }, write(0)])
+    const reader = new Reader(story.node)
+    reader.read()
+    for (const action of [{ isLinked: true }, { heartbeats: 1 }] as Action[]) story.act(action)
+    expect(story.node.replica.conflicts.count).toBe(1)
+    for (const loadsValues of [false, true])
+      expect(replayed(story.node, reader.folder, loadsValues).replica.conflicts.count).toBe(1)
   })
 
   it('writes the history of a key directly before its entry, for tools that use the last entry of a key', () => {
