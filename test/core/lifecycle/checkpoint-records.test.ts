@@ -168,6 +168,8 @@ describe('a checkpoint', () => {
     if (records === 0) story.act(write(0, 'x'))
     reader.read(records)
     for (const action of [write(0), { heartbeats: 6 }, write(1, 'x')] as Action[]) story.act(action)
+    // The tombstone was collected, so the new value does not name its predecessor.
+    expect(story.node.replica.store.held('k0003')).toMatchObject({ kind: 'live', prior: 0 })
     reader.read()
     for (const loadsValues of [false, true])
       expect(replayed(story.node, reader.folder, loadsValues).replica.conflicts.count).toBe(0)
