@@ -32,9 +32,9 @@ describeTogether('the package', () => {
 
   it('refuses the versions of Node.js that package.json excludes, and neither Bun nor Deno', async () => {
     const { refusalOf } = await import(pathToFileURL(join(ROOT, 'scripts/node-version/check.js')).href)
-    expect(JSON.parse(read('package.json')).engines.node).toBe('^20.19.0 || >=22.12.0')
-    const old = ['8.17.0', '18.20.8', '20.18.3', '21.7.3', '22.11.0']
-    const all = [...old, '20.19.0', '22.12.0', '23.0.0', '100.0.0', '']
+    expect(JSON.parse(read('package.json')).engines.node).toBe('>=26')
+    const old = ['8.17.0', '18.20.8', '20.19.0', '22.12.0', '25.9.0']
+    const all = [...old, '26.0.0', '100.0.0', '']
     expect(all.filter((node) => refusalOf({ node }))).toEqual(old)
     expect(refusalOf({ node: '22.6.0', bun: '1' })).toBeUndefined()
     expect(refusalOf({ node: '20.11.1', deno: '2' })).toBeUndefined()

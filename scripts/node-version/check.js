@@ -6,10 +6,9 @@
 
 /** Returns `undefined` if hearsay runs there. Bun and Deno name a version of Node.js that says little about them. */
 export function refusalOf({ node = '', bun, deno } = {}) {
-  const [major, minor] = node.split('.').map((part) => Number.parseInt(part, 10))
-  const isOld = major === 20 ? minor < 19 : major === 22 ? minor < 12 : major < 22
+  const isOld = Number.parseInt(node, 10) < 26
   if (!isOld || bun || deno) return undefined
-  return `hearsay needs Node.js 20.19 or a later 20, or 22.12 or later, but this is Node.js ${node}.`
+  return `hearsay needs Node.js 26 or later, but this is Node.js ${node}.`
 }
 
 export function exitIfRefused() {

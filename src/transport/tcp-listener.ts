@@ -56,7 +56,7 @@ export async function listenTcp(options: TcpListenOptions): Promise<TcpListening
     }
     const events = options.onConnection(connection, account)
     connections.add(connection)
-    socket.on('data', (chunk) => events.frame(chunk))
+    socket.on('data', (chunk: Buffer) => events.frame(chunk))
     socket.on('drain', () => events.drained())
     socket.on('end', () => events.inputEnded())
     socket.on('close', () => {

@@ -1,6 +1,6 @@
 /** A caller with the secret can issue any token, and the holder of a token only narrower ones. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { issueToken } from '../../src/access/delegation.ts'
 import { isWithin } from '../../src/access/rights.ts'
@@ -78,9 +78,9 @@ describe('the holder of a token', () => {
     expect(issued(requestedClaims, HOLDER)).toBe('ERR_NOT_ALLOWED')
   })
 
-  it('can issue narrower tokens, which expire no later and inherit its first issue time', () => {
+  it('can issue narrower tokens, which expire no later and inherit its first issue time', async () => {
     const somePrefixes = fc.array(fc.constantFrom('config/', 'config/a', 'rooms/', 'rooms/1/', 'x', ''))
-    fc.assert(
+    await fc.assert(
       fc.property(somePrefixes, somePrefixes, fc.nat(2_000_000), (read, write, ttl) => {
         const token = issued({ name: 'shop/ada', read, write, ttl: ttl + 1 }, HOLDER)
         if (typeof token === 'string') return

@@ -1,6 +1,6 @@
 /** A revocation applies to every token of its name that is valid at that time, until the token expires. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { issueToken } from '../../src/access/delegation.ts'
 import { isRevoked, REVOKED_PREFIX, revocationOf, revokedUntil } from '../../src/access/revocation.ts'
@@ -25,9 +25,9 @@ function acceptedBy(clockMs: number, text: string): Token | undefined {
 const read = (value: Uint8Array) => (key: string) => (key === `${REVOKED_PREFIX}shop` ? value : undefined)
 
 describe('a revocation', () => {
-  it('applies to every token that any node accepts, even one that is first used much later', () => {
+  it('applies to every token that any node accepts, even one that is first used much later', async () => {
     const skewMs = fc.integer({ min: 0, max: 60_000 })
-    fc.assert(
+    await fc.assert(
       fc.property(skewMs, skewMs, fc.integer({ min: 1, max: 400 }), (aheadMs, behindMs, days) => {
         const token = acceptedBy(NOW_MS, issued('shop/eve', NOW_MS + aheadMs, days * DAY_MS))
         const { value, ttl = 0 } = revocationOf(undefined, NOW_MS, NOW_MS - behindMs)

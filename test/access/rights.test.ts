@@ -1,6 +1,6 @@
 /** Rights by key prefix, checked against the individual keys of a range. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ALL_RIGHTS, isWithin, mayRead, mayReadRange, mayWrite, type Rights } from '../../src/access/rights.ts'
 import { inRange, type KeyRange, prefixRange } from '../../src/core/model/key-range.ts'
@@ -25,8 +25,8 @@ const aRange: fc.Arbitrary<KeyRange> = fc.oneof(
 )
 
 describe('rights', () => {
-  it('allow a range only if they allow every key in it', () => {
-    fc.assert(
+  it('allow a range only if they allow every key in it', async () => {
+    await fc.assert(
       fc.property(someRights, aRange, aKey, (rights, range, key) => {
         if (mayReadRange(rights, range) && inRange(key, range)) expect(mayRead(rights, key)).toBe(true)
       }),
@@ -34,8 +34,8 @@ describe('rights', () => {
     )
   })
 
-  it('allow the range of each of their prefixes', () => {
-    fc.assert(
+  it('allow the range of each of their prefixes', async () => {
+    await fc.assert(
       fc.property(someRights, aKey, (rights, rest) => {
         for (const prefix of [...rights.read, ...rights.write])
           expect(mayReadRange(rights, prefixRange(prefix + rest))).toBe(true)
@@ -57,8 +57,8 @@ describe('rights', () => {
     expect(mayWrite(ALL_RIGHTS, 'hearsay/revoked/shop')).toBe(true)
   })
 
-  it('are a subset of other rights only if they allow nothing more', () => {
-    fc.assert(
+  it('are a subset of other rights only if they allow nothing more', async () => {
+    await fc.assert(
       fc.property(someRights, someRights, aKey, (inner, outer, key) => {
         if (!isWithin(inner, outer)) return
         if (mayRead(inner, key)) expect(mayRead(outer, key)).toBe(true)

@@ -2,7 +2,7 @@
 
 import { createHmac } from 'node:crypto'
 import { inspect } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isRevoked } from '../../src/access/revocation.ts'
 import { OPEN, readSecrets, Secret } from '../../src/access/secret.ts'
@@ -68,8 +68,8 @@ describe('a token', () => {
     expect('token' in checked && isRevoked(checked.token, revoked)).toBe(true)
   })
 
-  it('is refused if any character is changed', () => {
-    fc.assert(
+  it('is refused if any character is changed', async () => {
+    await fc.assert(
       fc.property(fc.nat(GOOD.length - 1), fc.constantFrom('A', 'B', '.', ''), (at, letter) => {
         fc.pre(GOOD[at] !== letter)
         expect(check(GOOD.slice(0, at) + letter + GOOD.slice(at + 1))).not.toBe('accepted')

@@ -1,6 +1,6 @@
 /** Store keys for Level keys: any bytes, in the same order, and unchanged text. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { toLevelKey, toStoreKey } from '../../src/adapters/level-key.ts'
 import { compareKeys, utf8Length } from '../../src/core/model/key.ts'
@@ -26,8 +26,8 @@ const levelKey = fc.oneof(
 )
 
 describe('keys of Level', () => {
-  it('survive a round trip through a valid store key', () => {
-    fc.assert(
+  it('survive a round trip through a valid store key', async () => {
+    await fc.assert(
       fc.property(levelKey, (key) => {
         const stored = toStoreKey(key)
         expect(utf8Length(stored)).toBeGreaterThan(0)
@@ -37,8 +37,8 @@ describe('keys of Level', () => {
     )
   })
 
-  it('keep their order', () => {
-    fc.assert(
+  it('keep their order', async () => {
+    await fc.assert(
       fc.property(text, levelKey, levelKey, (shared, one, other) => {
         const [a, b] = [Buffer.concat([shared, one]), Buffer.concat([shared, other])]
         expect(Math.sign(compareKeys(toStoreKey(a), toStoreKey(b)))).toBe(Buffer.compare(a, b))
@@ -47,8 +47,8 @@ describe('keys of Level', () => {
     )
   })
 
-  it('map text and its bytes to one store key, and keep text unchanged', () => {
-    fc.assert(
+  it('map text and its bytes to one store key, and keep text unchanged', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: aCharacter, minLength: 1 }), (key) => {
         const stored = toStoreKey(key)
         expect(toStoreKey(Buffer.from(key))).toBe(stored)

@@ -1,6 +1,6 @@
 /** The rules of the connection budget, with connections whose figures the test sets. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { budgetSize, CONNECTION_BYTES, SMALL_BYTES } from '../../src/budget/budget-size.ts'
 import { type ConnectionAccount, LONG_RUNNING_MS, type Wire } from '../../src/budget/connection-account.ts'
@@ -74,7 +74,7 @@ describe('the budget', () => {
     expect(connect().hold({ arrivingBytes: MIB }).isCut).toBe(false)
   })
 
-  it('is never exceeded, and is empty when all connections have closed', () => {
+  it('is never exceeded, and is empty when all connections have closed', async () => {
     const step = fc.tuple(
       fc.nat(19),
       fc.constantFrom('arrivingBytes', 'unsentBytes', 'backlog', 'state'),
@@ -95,7 +95,7 @@ describe('the budget', () => {
       for (const { account } of clients) account.close()
       expect(budget.report.usedBytes).toBe(0)
     })
-    fc.assert(law)
+    await fc.assert(law)
   })
 
   it('makes room for a client that is admitted while the budget is used up', () => {

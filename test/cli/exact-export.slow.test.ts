@@ -1,6 +1,6 @@
 /** An export and an import keep the bytes of every value, and an edit between them is never overridden. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { bytes, string } from '../../src/client/codecs/codec.ts'
 import { msgpack } from '../../src/client/store/msgpack-codec.ts'
@@ -35,7 +35,7 @@ async function copy(codec: string, edit = (text: string): string => text): Promi
 describe.each(['json', 'string', 'bytes', 'msgpack'])('a copy with the codec %s', (codec) => {
   it('has the same values, fields and members', async () => {
     const store = node.sub('', bytes)
-    const property = fc.asyncProperty(anyName, anyValue, async (name, value) => {
+    const property = fc.property(anyName, anyValue, async (name, value) => {
       await Promise.all([store.delete('a/map'), store.delete('a/set')])
       await store.put('a/plain', value)
       await store.map('a/map').set(name, value)

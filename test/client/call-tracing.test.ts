@@ -20,7 +20,7 @@ const secret = 'a-secret-for-tracing-0123456789abcdef'
 
 /** Returns a function that returns the calls that have ended since its last use, and checks that no other has started. */
 function record(): () => Promise<TracedCall[]> {
-  const channel = tracingChannel<unknown, TracedCall>('hearsay:call')
+  const channel = tracingChannel<TracedCall>('hearsay:call')
   const open = new Set<TracedCall>()
   const ended: TracedCall[] = []
   const subscribers = {

@@ -2,7 +2,7 @@
  * Convergence: after any sequence of random actions, three linked nodes soon have the same entries and a stable time.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { depth } from '../support/depth.ts'
 import { contentHash } from './clusters.ts'
@@ -25,8 +25,8 @@ describe('three nodes', () => {
     for (const { replica } of trio.nodes) expect(replica.stableTime()).toBeDefined()
   })
 
-  it('converge and collect the same garbage once links are restored, and replicate new writes immediately', () => {
-    fc.assert(
+  it('converge and collect the same garbage once links are restored, and replicate new writes immediately', async () => {
+    await fc.assert(
       fc.property(fc.array(anAction, { maxLength: 60 }), (acts) => {
         const trio = new RandomTrio()
         for (const each of acts) trio.act(each)

@@ -1,6 +1,6 @@
 /** Generators for entries and their parts: every kind, and all values up to the limits that codecs must keep. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Entry, liveEntry, tombstone, type WrittenEntry, writtenEntry } from '../../src/core/model/entry.ts'
 import { HLC_MAX } from '../../src/core/model/hybrid-clock.ts'
 import { isKey, KEY_BYTES_MAX } from '../../src/core/model/key.ts'

@@ -1,6 +1,6 @@
 /** A channel between a requester and a responder that loses, duplicates, delays and reorders messages. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ORIGINS } from './arbitraries.ts'
 
 const [, , FIRST_RUN = '', NEXT_RUN = ''] = ORIGINS

@@ -1,6 +1,6 @@
 /** Browsing keys level by level: no page of a large folder is read, and no name is lost or shown twice. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { json } from '../../src/client/codecs/codec.ts'
 import { type LevelCursor, type LevelItem, listLevel } from '../../src/dashboard/keys/key-level.ts'
@@ -14,7 +14,7 @@ it('lists each key and each folder once, in any number of pages', async () => {
     maxLength: 6,
   })
   await fc.assert(
-    fc.asyncProperty(fc.uniqueArray(name, { maxLength: 300 }), fc.integer({ min: 1, max: 20 }), async (keys, limit) => {
+    fc.property(fc.uniqueArray(name, { maxLength: 300 }), fc.integer({ min: 1, max: 20 }), async (keys, limit) => {
       const store = embeddedStore(new StandaloneHost(), json, async () => {})
       for (const key of keys) await store.put(key, 1)
       for (const prefix of ['', 'a/']) {

@@ -1,6 +1,6 @@
 /** The picture of the dashboard: its layout, the partition line, and the labels of each node. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { MemberReport, StatusReport } from '../../src/core/protocol/report.ts'
 import { graphOf } from '../../src/dashboard/picture/cluster-graph.ts'
@@ -11,10 +11,10 @@ import { memberReport } from '../support/peer.ts'
 
 const placed = (...names: string[]) => names.map((name) => ({ name, zone: '' }))
 
-it('places all nodes within the picture, and no two cells upon each other', () => {
+it('places all nodes within the picture, and no two cells upon each other', async () => {
   const node = fc.record({ side: fc.nat(3), zone: fc.constantFrom('', 'east', 'west', 'north'), isShop: fc.boolean() })
   const nodes = fc.array(node, { minLength: 1, maxLength: 64 })
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, fc.integer({ min: 290, max: 1_400 }), fc.boolean(), (all, width, isStar) => {
       const named = all.map((one, at) => ({ ...one, name: `n${at}`, isShop: isStar && one.isShop }))
       const sides = [0, 1, 2, 3]

@@ -1,6 +1,6 @@
 /** Values as people edit them: no edit changes a value by itself, and hidden characters are visible. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formOf, preview, toEdited, toSaved, toStored } from '../../src/dashboard/parts/value-text.ts'
 import { aCharacter } from '../core/arbitraries.ts'
@@ -8,9 +8,9 @@ import { aCharacter } from '../core/arbitraries.ts'
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 describe('the text of a value', () => {
-  it('leads back to the same bytes, in each form that holds them', () => {
+  it('leads back to the same bytes, in each form that holds them', async () => {
     const value = fc.oneof(fc.uint8Array(), fc.string({ unit: aCharacter }).map(encode), fc.json().map(encode))
-    fc.assert(
+    await fc.assert(
       fc.property(value, (stored) => {
         for (const form of [formOf(stored), 'bytes'] as const)
           expect(toStored(toEdited(stored, form), form)).toEqual(new Uint8Array(stored))

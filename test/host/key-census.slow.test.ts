@@ -1,6 +1,6 @@
 /** The census and the status must always agree with a walk over the visible keys, and must not need such a walk. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { isExpired } from '../../src/core/model/entry.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
@@ -60,7 +60,7 @@ function keysOf(census: KeyCensus, group: number): string[] {
 
 describe('the census of keys', () => {
   it('has the keys that readers find, whenever it begins', async () => {
-    const law = fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
+    const law = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
       const { time, host, write } = setUp()
       let census: KeyCensus | undefined
       for (const one of [...steps, 'compare' as const]) {

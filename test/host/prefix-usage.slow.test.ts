@@ -1,6 +1,6 @@
 /** The report of the memory by prefix: its groups, its sums, and the slices in which it reads. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { PrefixMemoryReport } from '../../src/core/protocol/report.ts'
@@ -45,7 +45,7 @@ describe('the memory by prefix', () => {
 
   it('counts each key once, in the group up to its next separator', async () => {
     const keys = fc.uniqueArray(fc.string({ unit: fc.constantFrom(...'ab/:\0'), minLength: 1, maxLength: 4 }))
-    const law = fc.asyncProperty(keys, fc.constantFrom('', 'a', 'a/', '\0'), async (all, prefix) => {
+    const law = fc.property(keys, fc.constantFrom('', 'a', 'a/', '\0'), async (all, prefix) => {
       const { host, report, putFields } = setUp()
       const expected = new Map<string, number>()
       for (const [at, key] of all.entries()) {

@@ -1,6 +1,6 @@
 /** Each caller that waits for the log is returned once, however long the node has run and however many wait together. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { WaitingWrites } from '../../src/host/waiting-writes.ts'
 import { startNode } from '../support/nodes.ts'
@@ -9,9 +9,9 @@ import { startNode } from '../support/nodes.ts'
 const MANY = 20_000
 const done = (): void => {}
 
-it('returns each caller once through bursts of any size, in any order of answers', () => {
+it('returns each caller once through bursts of any size, in any order of answers', async () => {
   const aRound = fc.record({ added: fc.constantFrom(1, 3, 100, MANY), left: fc.nat(2), isReversed: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(aRound, { minLength: 4, maxLength: 6 }), (rounds) => {
       const ring = new WaitingWrites()
       const waiting: number[] = []

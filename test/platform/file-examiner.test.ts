@@ -61,7 +61,7 @@ describe('a file is not reported as lost', () => {
   it('if the file system reports its size late', async () => {
     const { state } = examined()
     const { stat } = fs.promises
-    const late = async (...given: Parameters<typeof stat>) => Object.assign(await stat(...given), { size: 0 })
+    const late = async (...given: Parameters<typeof stat>) => Object.assign((await stat(...given))!, { size: 0 })
     vi.spyOn(fs.promises, 'stat').mockImplementation(late)
     expect(await state()).toBe('intact')
   })

@@ -1,7 +1,7 @@
 /** The default memory limit leaves room for the process, in a container and on a machine. */
 
 import { totalmem } from 'node:os'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { LimitValues } from '../../src/platform/cgroup-limits.ts'
 import { containerSize, memoryBounds } from '../../src/platform/memory.ts'
@@ -44,8 +44,8 @@ describe('the available memory', () => {
 })
 
 describe('the memory bounds', () => {
-  it('are whole bytes, with the limit below the ceiling and the ceiling below the available memory', () => {
-    fc.assert(
+  it('are whole bytes, with the limit below the ceiling and the ceiling below the available memory', async () => {
+    await fc.assert(
       fc.property(someAvailable, (availableBytes) => {
         const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, availableBytes)
         expect([memoryBytesMax, memoryCeilingBytes].every(Number.isInteger)).toBe(true)
@@ -60,8 +60,8 @@ describe('the memory bounds', () => {
     expect(memoryBounds(undefined, (1_000 + 128) * MIB).memoryBytesMax).toBeCloseTo(700 * MIB, -1)
   })
 
-  it('keep a given limit, which does not move the ceiling', () => {
-    fc.assert(
+  it('keep a given limit, which does not move the ceiling', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 50 }), someAvailable, (memoryBytesMax, availableBytes) => {
         const byDefault = memoryBounds(undefined, availableBytes)
         expect(memoryBounds(memoryBytesMax, availableBytes)).toEqual({ ...byDefault, memoryBytesMax })

@@ -1,6 +1,6 @@
 /** Pipelined commands must have the same effects and replies as commands that are sent one at a time. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
@@ -81,7 +81,7 @@ describe('pipelined commands', () => {
     )
     const steps = fc.array(fc.tuple(step, fc.integer({ min: 1, max: 4 })), { maxLength: 12 })
     await fc.assert(
-      fc.asyncProperty(steps, async (given) => {
+      fc.property(steps, async (given) => {
         const all = ['DEL a b c h s z', ...given.flatMap(([text, times]) => Array<string>(times).fill(text))]
         let expected = ''
         for (const one of all) expected += await alone(one.split(','))

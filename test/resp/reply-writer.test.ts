@@ -1,6 +1,6 @@
 /** A writer that spreads its replies over several buffers returns the same bytes as one with a single buffer would. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { BUFFER_BYTES, ReplyWriter } from '../../src/resp/reply-writer.ts'
 
@@ -10,7 +10,7 @@ const step = fc.record({
   lengths: fc.array(length, { maxLength: 4 }),
 })
 
-it('returns the bytes that were written and not cut', () => {
+it('returns the bytes that were written and not cut', async () => {
   const law = fc.property(fc.array(step), (steps) => {
     const writer = new ReplyWriter()
     const taken: Buffer[] = []
@@ -28,5 +28,5 @@ it('returns the bytes that were written and not cut', () => {
     // A failed comparison of such long texts would take minutes to print.
     expect(Buffer.concat([...taken, ...writer.take()]).equals(Buffer.from(expected))).toBe(true)
   })
-  fc.assert(law)
+  await fc.assert(law)
 })

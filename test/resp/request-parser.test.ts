@@ -1,6 +1,6 @@
 /** The parser assembles commands from arbitrary chunks, and reports the protocol errors that clients expect. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Parsed, RequestParser } from '../../src/resp/request-parser.ts'
 
@@ -27,11 +27,11 @@ const encode = (words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
 
 describe('a request parser', () => {
-  it('finds the same commands however the bytes are split', () => {
+  it('finds the same commands however the bytes are split', async () => {
     // Commands often repeat words of the one before.
     const word = fc.oneof(fc.constantFrom('', 'SET', 'SEX', 'key:1', 'key:2'), fc.string({ unit: 'binary-ascii' }))
     const words = fc.array(word, { minLength: 1, maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(words, { maxLength: 5 }), fc.array(fc.nat(40)), (commands, cuts) => {
         const all = commands.map(encode).join('')
         const chunks: string[] = []

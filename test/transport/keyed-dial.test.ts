@@ -99,7 +99,8 @@ describe('a link with a secret', () => {
       const relay = await tcpServer((near) => {
         const far = connectTcp(listener.port, '127.0.0.1')
         near.pipe(far).pipe(near)
-        for (const from of [near, far]) from.on('data', (bytes) => seen.push(bytes)).on('error', () => undefined)
+        for (const from of [near, far])
+          from.on('data', (bytes: Buffer) => seen.push(bytes)).on('error', () => undefined)
         near.on('close', () => far.destroy())
       })
       const { link, close } = await dialled(relay.port, transportOf(own))

@@ -2,12 +2,12 @@
 
 import { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RECORD_BYTES, splitWrites } from '../../src/transport/split-writes.ts'
 
 it('keeps all bytes in order, and makes no write longer than one part', async () => {
-  const law = fc.asyncProperty(fc.array(fc.nat(4 * RECORD_BYTES)), async (lengths) => {
+  const law = fc.property(fc.array(fc.nat(4 * RECORD_BYTES)), async (lengths) => {
     const writes: Buffer[] = []
     const socket = new Writable({
       decodeStrings: false,

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { websocketMask, websocketUnmask } from '../../src/transport/word-mask.ts'
 import { ROOT } from '../support/doc-page.ts'
@@ -16,8 +16,8 @@ const offsets = fc.nat(9)
 const padded = (payload: Uint8Array, offset: number) => Uint8Array.of(...Array(offset).fill(0), ...payload, 0, 0, 0, 0)
 const masked = (payload: Uint8Array, mask: Uint8Array) => payload.map((byte, at) => byte ^ (mask[at % 4] ?? 0))
 
-it('masks into another buffer', () => {
-  fc.assert(
+it('masks into another buffer', async () => {
+  await fc.assert(
     fc.property(payloads, masks, offsets, offsets, (payload, mask, sourceOffset, offset) => {
       const source = padded(payload, sourceOffset).subarray(sourceOffset)
       const output = new Uint8Array(1 + offset + payload.length + 4).subarray(1)
@@ -27,8 +27,8 @@ it('masks into another buffer', () => {
   )
 })
 
-it('unmasks in place', () => {
-  fc.assert(
+it('unmasks in place', async () => {
+  await fc.assert(
     fc.property(payloads, masks, offsets, (payload, mask, offset) => {
       const bytes = padded(payload, offset)
       websocketUnmask(bytes.subarray(offset, offset + payload.length), mask)

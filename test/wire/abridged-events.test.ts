@@ -1,6 +1,6 @@
 /** Abridged events give a client exactly the entries that the node has sent, and a faulty reply gives it none. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { HLC_MAX } from '../../src/core/model/hybrid-clock.ts'
@@ -27,7 +27,7 @@ const anEntry: fc.Arbitrary<Entry> = fc
     value ? liveEntry(key, time, origin, value, prior, expiresAt) : tombstone(key, time, origin, prior, expiresAt),
   )
 
-it('restores every batch that it abridges, also after batches that it does not', () => {
+it('restores every batch that it abridges, also after batches that it does not', async () => {
   const law = fc.property(fc.array(fc.array(anEntry), { maxLength: 60, size: 'max' }), (batches) => {
     const [node, client] = [new AbridgedEvents(RANGE), new AbridgedEvents(RANGE)]
     for (const entries of batches) {
@@ -37,7 +37,7 @@ it('restores every batch that it abridges, also after batches that it does not',
       expect(reply?.kind === 'abridged' && client.expand(reply)).toEqual(entries)
     }
   })
-  fc.assert(law, { numRuns: depth(10, 2_000) })
+  await fc.assert(law, { numRuns: depth(10, 2_000) })
 })
 
 it.each([

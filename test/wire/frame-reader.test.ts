@@ -1,6 +1,6 @@
 /** The reader skips an expected text only if the frame has exactly that text. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FrameReader } from '../../src/wire/encoding/frame-reader.ts'
 import { packFrame } from '../../src/wire/encoding/frame-writer.ts'
@@ -9,8 +9,8 @@ const aText = fc
   .tuple(fc.constantFrom(0, 30, 31, 32, 97), fc.constantFrom('', 'a', 'b'))
   .map(([length, end]) => 'a'.repeat(length) + end)
 
-it('skips the expected text, and does not consume a different or truncated one', () => {
-  fc.assert(
+it('skips the expected text, and does not consume a different or truncated one', async () => {
+  await fc.assert(
     fc.property(aText, aText, fc.boolean(), (written, expected, isCut) => {
       const field = packFrame([written]).subarray(1, isCut ? -1 : undefined)
       const reader = new FrameReader(field)

@@ -1,6 +1,6 @@
 /** The fast path for short keys, hidden ones included, gives the same bytes as the encoders that it bypasses. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { expect, it } from 'vitest'
 import { HIDDEN } from '../../src/core/model/hidden-key.ts'
@@ -13,21 +13,23 @@ const keys = fc
   .tuple(affix, fc.string({ unit: 'binary-ascii', maxLength: 70, size: 'max' }), affix)
   .map((parts) => parts.join(''))
 
-function forEachKey(check: (key: string) => void): void {
-  fc.assert(fc.property(keys, check), { numRuns: 500 })
+async function forEachKey(check: (key: string) => void): Promise<void> {
+  await fc.assert(fc.property(keys, check), { numRuns: 500 })
 }
 
-it('a frame contains the key as MessagePack', () => {
-  forEachKey((key) => void expect(Buffer.from(packFrame([key])).toString('hex')).toBe(pack([key]).toString('hex')))
+it('a frame contains the key as MessagePack', async () => {
+  await forEachKey(
+    (key) => void expect(Buffer.from(packFrame([key])).toString('hex')).toBe(pack([key]).toString('hex')),
+  )
 })
 
-it('a key is read from a frame unchanged', () => {
-  forEachKey((key) => void expect(new FrameReader(pack(key)).text(100, 'key')).toBe(key))
+it('a key is read from a frame unchanged', async () => {
+  await forEachKey((key) => void expect(new FrameReader(pack(key)).text(100, 'key')).toBe(key))
 })
 
-it('a log record contains the length of the key and its UTF-8', () => {
+it('a log record contains the length of the key and its UTF-8', async () => {
   const bytes = Buffer.alloc(300)
-  forEachKey((key) => {
+  await forEachKey((key) => {
     const written = bytes.toString('utf8', 0, putText(bytes, 0, key))
     expect(written).toBe(String.fromCharCode(Buffer.byteLength(key)) + key)
   })

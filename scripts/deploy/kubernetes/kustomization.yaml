@@ -8,4 +8,4 @@ resources:
 images:
   # Add `newName` with the name under which you have pushed the image.
   - name: hearsay
-    newTag: 0.9.0
+    newTag: 0.10.0

@@ -6,7 +6,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { bytes } from '../../../src/client/codecs/codec.ts'
@@ -113,7 +113,7 @@ it('loses no edit under any mix of compactions, partitions and broken connection
   timeout: depth(180_000, 3_600_000),
 }, async () => {
   let runsWithCompaction = 0
-  const law = fc.asyncProperty(fc.array(aRound, { minLength: 4, maxLength: depth(4, 12) }), async (rounds) => {
+  const law = fc.property(fc.array(aRound, { minLength: 4, maxLength: depth(4, 12) }), async (rounds) => {
     if (await meet(rounds)) runsWithCompaction++
   })
   const numRuns = depth(1, 100)

@@ -1,6 +1,6 @@
 /** The laws of those parts of the Yjs provider that need no node: sets of ids, the encoder, and the policy of compaction. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import * as Y from 'yjs'
 import { Backoff } from '../../../src/adapters/yjs/backoff.ts'
@@ -25,13 +25,13 @@ describe('sets of ids', () => {
   const listed = (set: IdRanges): string[] =>
     set.clients().flatMap(([client, ranges]) => ranges.flatMap(({ from, to }) => idsOf(client, from, to - from)))
 
-  it('subtract like sets of single ids', () => {
+  it('subtract like sets of single ids', async () => {
     const law = fc.property(someRanges, someRanges, (left, right) => {
       const removed = new Set(right.flatMap((range) => idsOf(...range)))
       const expected = new Set(left.flatMap((range) => idsOf(...range)).filter((id) => !removed.has(id)))
       expect(listed(setOf(left).without(setOf(right))).sort()).toEqual([...expected].sort())
     })
-    fc.assert(law, { numRuns: depth(100, 20_000) })
+    await fc.assert(law, { numRuns: depth(100, 20_000) })
   })
 })
 
@@ -61,7 +61,7 @@ describe('encoded edits', () => {
     return { compactor, parts }
   }
 
-  it('give the whole document, however they are divided and in whichever order they arrive', () => {
+  it('give the whole document, however they are divided and in whichever order they arrive', async () => {
     const law = fc.property(fc.array(aStep, { size: 'medium' }), fc.boolean(), (steps, gc) => {
       const { compactor, parts } = history(steps, gc)
       const reader = new Y.Doc({ gc })
@@ -70,7 +70,7 @@ describe('encoded edits', () => {
       })
       expect(contentOf(reader)).toEqual(contentOf(compactor))
     })
-    fc.assert(law, { numRuns: depth(5, 2_000) })
+    await fc.assert(law, { numRuns: depth(5, 2_000) })
   })
 
   it('are applied if two updates need parts of each other', () => {
@@ -91,7 +91,7 @@ describe('encoded edits', () => {
     expect(reader.getText().length).toBe(5)
   })
 
-  it('contain exactly the requested ids', () => {
+  it('contain exactly the requested ids', async () => {
     const law = fc.property(fc.array(aStep, { size: 'medium' }), (steps) => {
       const { compactor, parts } = history(steps, true)
       for (const part of parts) {
@@ -100,7 +100,7 @@ describe('encoded edits', () => {
         expect(found.deleted.clients()).toEqual(part.deleted.clients())
       }
     })
-    fc.assert(law, { numRuns: depth(10, 500) })
+    await fc.assert(law, { numRuns: depth(10, 500) })
   })
 
   it('keep the deleted content that a gcFilter protects', () => {
@@ -112,7 +112,7 @@ describe('encoded edits', () => {
 })
 
 describe('compaction by size', () => {
-  it('rewrites each byte at most once for each fourfold growth, and keeps few updates', () => {
+  it('rewrites each byte at most once for each fourfold growth, and keeps few updates', async () => {
     const aSize = fc.oneof(
       { weight: 30, arbitrary: fc.integer({ min: 16, max: 300 }) },
       { weight: 1, arbitrary: fc.integer({ min: 16, max: 1e6 }) },
@@ -135,7 +135,7 @@ describe('compaction by size', () => {
       expect(rewrittenBytes).toBeLessThanOrEqual(allowedBytes)
       expect(countMax).toBeLessThanOrEqual(32 + Math.log(totalBytes / 16) / Math.log(4 / 3))
     })
-    fc.assert(law, { numRuns: depth(5, 300) })
+    await fc.assert(law, { numRuns: depth(5, 300) })
   })
 
   it('lets exactly one of the writers start immediately', () => {

@@ -1,6 +1,6 @@
 /** Random edits of a Yjs document with formatted text, nested types and competing map entries. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as Y from 'yjs'
 
 export interface Edit {

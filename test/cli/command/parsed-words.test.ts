@@ -1,6 +1,6 @@
 /** yargs would convert, unquote or regroup some words. A command line must reach its verb exactly as it was typed. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Flags } from '../../../src/cli/command/flags.ts'
 import { parseWords } from '../../../src/cli/command/parsed-words.ts'
@@ -29,25 +29,25 @@ const anyWord = fc.array(fc.constantFrom(...PIECES), { maxLength: 4 }).map((piec
 const undashedWord = anyWord.filter((word) => !word.startsWith('-'))
 const operand = fc.oneof(undashedWord, fc.constantFrom('-', '-5', '-.5', '---', '--=x'))
 
-it('preserves operands, even after a boolean flag', () => {
-  fc.assert(
+it('preserves operands, even after a boolean flag', async () => {
+  await fc.assert(
     fc.property(fc.array(operand), (words) => {
       expect(parseWords(['--json', ...words], FLAGS).operands).toEqual(words)
     }),
   )
 })
 
-it('preserves all words after --', () => {
-  fc.assert(
+it('preserves all words after --', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(anyWord, fc.constantFrom('--', '--json', '-h'))), (words) => {
       expect(parseWords(['--', ...words], FLAGS)).toEqual({ flags: {}, operands: words, lackingValue: undefined })
     }),
   )
 })
 
-it('keeps each value of a repeated flag, in both spellings', () => {
+it('keeps each value of a repeated flag, in both spellings', async () => {
   const nextWord = fc.oneof(undashedWord, fc.constantFrom('-', '-5', '-5h', '-.x'))
-  fc.assert(
+  await fc.assert(
     fc.property(anyWord, nextWord, (joined, next) => {
       expect(parseWords([`--prefix=${joined}`, '--prefix', next], FLAGS).flags).toEqual({ prefix: [joined, next] })
     }),

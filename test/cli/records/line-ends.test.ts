@@ -1,6 +1,6 @@
 /** An import finds the same rows with every kind of line end, wherever the chunks of its input begin. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { readRecords } from '../../../src/cli/records/input-format.ts'
 import { textOfLine } from '../../../src/cli/records/line-reader.ts'
@@ -24,7 +24,7 @@ it('reads rows whose cells have several lines', async () => {
   const ends = fc.constantFrom('\n', '\r\n', '\r')
   const lastEnds = fc.constantFrom('', '\n', '\r\n', '\r')
   await fc.assert(
-    fc.asyncProperty(ends, lastEnds, fc.integer({ min: 1, max: 70 }), async (end, lastEnd, chunkBytes) => {
+    fc.property(ends, lastEnds, fc.integer({ min: 1, max: 70 }), async (end, lastEnd, chunkBytes) => {
       expect(await recordsOf(rows.join(end) + lastEnd, chunkBytes)).toEqual([
         [2, { key: 'motd', value: 'Hello\nAda' }],
         [4, { key: 'size', value: '5" disk' }],

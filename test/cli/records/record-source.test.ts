@@ -1,6 +1,6 @@
 /** An import finds the same records in every form that an input may have, and the line on which each of them begins. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readRecords } from '../../../src/cli/records/input-format.ts'
 import { type RecordLine, textOfLine } from '../../../src/cli/records/line-reader.ts'
@@ -25,7 +25,7 @@ describe('records', () => {
   it('are the same in lines, in an array and in indented objects', async () => {
     const record = fc.record({ key: fc.string({ unit: 'grapheme' }), value: fc.jsonValue() })
     await fc.assert(
-      fc.asyncProperty(fc.array(record, { minLength: 1 }), fc.constantFrom(1, 2, '\t'), async (records, indent) => {
+      fc.property(fc.array(record, { minLength: 1 }), fc.constantFrom(1, 2, '\t'), async (records, indent) => {
         const lines = records.map((one) => JSON.stringify(one))
         for (const input of [
           lines.join('\n'),
@@ -105,7 +105,7 @@ describe('records', () => {
   })
 
   it('are refused with the line of a stray letter, wherever it is in a document', async () => {
-    const law = fc.asyncProperty(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (values, place) => {
+    const law = fc.property(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (values, place) => {
       const lines = JSON.stringify(
         values.map((value) => ({ key: 'k', value })),
         undefined,
@@ -127,7 +127,7 @@ describe('rows of a table', () => {
     const rows = fc.array(fc.tuple(cells, cells), { minLength: 1 })
     const separators = fc.constantFrom(',', ';', '\t', '|')
     await fc.assert(
-      fc.asyncProperty(rows, separators, fc.constantFrom('\n', '\r\n', '\r'), async (records, separator, end) => {
+      fc.property(rows, separators, fc.constantFrom('\n', '\r\n', '\r'), async (records, separator, end) => {
         const lines = [['Key', 'Value'], ...records.map((row) => row.map(quoted))].map((row) => row.join(separator))
         const found = (await read(lines.join(end), undefined, 'string')).map((line) => JSON.parse(textOfLine(line)))
         expect(found).toEqual(records.map(([key, value]) => ({ key, value })))
@@ -269,7 +269,7 @@ describe('rows of a table', () => {
   it('have the number of their first line, after blank lines and cells with several lines', async () => {
     const row = fc.constantFrom('', '  ', ',', 'k,v', 'k,"a\nb"', 'k,"\n\n"', 'k, "a"', '"k","a\n\nb\n"')
     const header = fc.constantFrom('key,value', 'key, value', '\ufeff\n\nkey,value', 'sep=,\nkey,value')
-    const law = fc.asyncProperty(header, fc.array(row), fc.constantFrom('\n', '\r\n'), async (head, rows, end) => {
+    const law = fc.property(header, fc.array(row), fc.constantFrom('\n', '\r\n'), async (head, rows, end) => {
       const before = [head, ...rows].join('\n')
       const lines = await read(`${before}\nk,v,extra`.replaceAll('\n', end))
       expect(() => lines.map(textOfLine)).toThrow(`line ${before.split('\n').length + 1}: the row has 3 cells`)

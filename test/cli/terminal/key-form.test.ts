@@ -1,6 +1,6 @@
 /** A printed key fits on one line, and parses back to the same key. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { keyBeforeNull, keyText, readKey } from '../../../src/cli/terminal/key-form.ts'
 
@@ -11,8 +11,8 @@ const key = fc.string({
 /** Keys that look like the written form of another key, or of that form. */
 const written = fc.oneof(key, key.map(JSON.stringify), key.map(JSON.stringify).map(JSON.stringify))
 
-it('prints each key on one line, and parses it back unchanged', () => {
-  fc.assert(
+it('prints each key on one line, and parses it back unchanged', async () => {
+  await fc.assert(
     fc.property(written, fc.boolean(), (text, isTerminal) => {
       const word = keyText(text, isTerminal)
       expect(readKey(word)).toBe(text)

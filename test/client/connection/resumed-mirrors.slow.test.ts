@@ -1,6 +1,6 @@
 /** A mirror ends up equal to its node, however deletes, expiries, partitions and reconnects interleave. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { connectOver } from '../../../src/client/client.ts'
@@ -79,5 +79,5 @@ it('shows the result of any steps', async () => {
   const writes = Object.keys(WRITES).flatMap((write) => [`a ${write}`, `b ${write}`] as Step[])
   const aStep = fc.constantFrom<Step>(...writes, ...FAULTS, 'split', 'disconnect', 700, 2_500, 10_000)
   const someSteps = fc.array(aStep, { maxLength: 24, size: 'max' })
-  await fc.assert(fc.asyncProperty(someSteps, expectMirrorsToFollow), { numRuns: depth(10, 1_000) })
+  await fc.assert(fc.property(someSteps, expectMirrorsToFollow), { numRuns: depth(10, 1_000) })
 })

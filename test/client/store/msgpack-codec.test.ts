@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { connect } from '../../../src/client/index.ts'
 import { msgpack } from '../../../src/client/store/msgpack-codec.ts'
@@ -34,7 +34,7 @@ it('returns an equal value through a node and a client', async () => {
   await using node = await createNode({ listen: '127.0.0.1:0', logLevel: 'silent', codec: msgpack })
   await using client = connect(node.url, { codec: msgpack })
   await fc.assert(
-    fc.asyncProperty(anyValue, async (value) => {
+    fc.property(anyValue, async (value) => {
       await node.put('from/node', value)
       await client.put('from/client', value)
       expect(await client.getMany(['from/node', 'from/client'])).toStrictEqual([value, value])

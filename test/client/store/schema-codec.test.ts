@@ -1,6 +1,6 @@
 /** `withSchema` refuses invalid values with their path and reason, and reads back every value that it has accepted. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type Codec, json, string } from '../../../src/client/codecs/codec.ts'
@@ -97,7 +97,7 @@ describe.each([json, msgpack])('over $name', (inner) => {
     expect(() => codec.encode({ price: 5 })).toThrow(invalid(/price: it would be read back as another value/))
   })
 
-  it('reads back whatever it accepts, and accepts every JSON value', () => {
+  it('reads back whatever it accepts, and accepts every JSON value', async () => {
     const codec = codecOf(z.object({ any: z.unknown() }), inner)
     const key = fc.stringMatching(/^[a-c]$/)
     const encoded = (any: unknown): Uint8Array | undefined => {
@@ -109,9 +109,9 @@ describe.each([json, msgpack])('over $name', (inner) => {
       }
     }
     const plain = [fc.integer(), fc.boolean(), key, fc.constant(null)]
-    fc.assert(fc.property(fc.anything({ key, values: plain }), (any) => encoded(any) !== undefined))
+    await fc.assert(fc.property(fc.anything({ key, values: plain }), (any) => encoded(any) !== undefined))
     const values = [...plain, fc.constantFrom(Number.NaN, DATE, 1n, Uint8Array.of(1))]
-    fc.assert(
+    await fc.assert(
       fc.property(fc.anything({ key, values, withMap: true, withSet: true }), (any) => {
         const stored = encoded(any)
         if (stored !== undefined) expect(codec.decode(stored)).toEqual({ any })

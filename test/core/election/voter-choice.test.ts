@@ -1,6 +1,6 @@
 /** Which voters an automatic list should have, and how soon. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { chooseVoters, type Eligible, type VoterCondition } from '../../../src/core/election/changes/voter-choice.ts'
 
@@ -55,7 +55,7 @@ describe('the choice of voters', () => {
     expect(chooseVoters(voters, nodes)).toEqual({ nodes: ['c', 'e', 'd'], isUrgent: false })
   })
 
-  it('is stable after one change if the membership stays the same', () => {
+  it('is stable after one change if the membership stays the same', async () => {
     const someNode = fc.record({ hasDisk: fc.boolean(), zone: fc.constantFrom('', 'x', 'y', 'z'), birth: fc.nat(3) })
     const someCluster = fc.array(someNode, { minLength: 3, maxLength: 8 })
     const law = fc.property(someCluster, fc.constantFrom(1, 3), (drawn, size) => {
@@ -66,6 +66,6 @@ describe('the choice of voters', () => {
       const next = nodes.filter(({ name }) => choice.nodes.includes(name))
       expect(chooseVoters(asVoters(next), nodes)).toBeUndefined()
     })
-    fc.assert(law)
+    await fc.assert(law)
   })
 })

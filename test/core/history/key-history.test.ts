@@ -1,6 +1,6 @@
 /** A write has its revision in the same log record, or a gap says that it has none. The history refuses no write. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { gapReport } from '../../../src/core/history/gap-report.ts'
 import { OwnManifest } from '../../../src/core/history/own-manifest.ts'
@@ -55,14 +55,14 @@ describe('a revision', () => {
     )
   })
 
-  it('keeps any key, name and bytes, under a valid key', () => {
+  it('keeps any key, name and bytes, under a valid key', async () => {
     const text = fc.string({
       unit: fc.constantFrom('a', '\0', '\n', '"', '\u{10ffff}'),
       minLength: 1,
       maxLength: 256,
       size: 'max',
     })
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, fc.uint8Array(), (key, by, value) => {
         const revision: Revision = { ...sample, key, by, after: { kind: 'plain', value, expiresAt: undefined } }
         checkKey(revisionKeyOf(revision))
@@ -297,13 +297,13 @@ describe('a gap is reported', () => {
     expect(causes(a)).toEqual(['expired'])
   })
 
-  it('for every skipped write, in a manifest of bounded size', () => {
+  it('for every skipped write, in a manifest of bounded size', async () => {
     const { origin, options } = recording().replica
     const skips = fc.array(fc.tuple(fc.constantFrom('a/b/c', 'a/d', 'e'), fc.nat(10 ** 7)), {
       minLength: 1,
       size: 'medium',
     })
-    fc.assert(
+    await fc.assert(
       fc.property(skips, (all) => {
         const manifest = new OwnManifest(origin, options)
         for (const [key, atMs] of all) manifest.noteSkipped('memory', key, atMs)

@@ -1,6 +1,6 @@
 /** Checkpoints and backups restore the entries of a replica, and the keys that early collection spares. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Checkpoint } from '../../../src/core/lifecycle/checkpoint-records.ts'
 import { isSpared } from '../../../src/core/model/collection.ts'
@@ -133,8 +133,8 @@ function replayed({ name, wallMs }: ReplicaBench, log: readonly LogRecord[], loa
 }
 
 describe('a checkpoint', () => {
-  it('restores the same entries and spared keys as the whole log, while writes and early collections continue', () => {
-    fc.assert(
+  it('restores the same entries and spared keys as the whole log, while writes and early collections continue', async () => {
+    await fc.assert(
       fc.property(someActions, someReads, fc.boolean(), (before, reads, loadsValues) => {
         const story = new Story(before)
         const { node } = story
@@ -293,8 +293,8 @@ describe('a checkpoint during which an older value arrives, and a reconciliation
 })
 
 describe('a frozen checkpoint', () => {
-  it('restores the entries as of the freeze when replayed with the records logged until then', () => {
-    fc.assert(
+  it('restores the entries as of the freeze when replayed with the records logged until then', async () => {
+    await fc.assert(
       fc.property(someActions, someReads, someReads, (before, reads, frozenReads) => {
         const story = new Story(before)
         const { node } = story

@@ -1,6 +1,6 @@
 /** The topology: each node computes its neighbours from the members that it knows. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MemberTable } from '../../../src/core/membership/member-table.ts'
 import { MESH_MAX, RINGS, Topology } from '../../../src/core/membership/topology.ts'
@@ -48,8 +48,8 @@ describe('neighbours', () => {
     expect(topology.wants('x')).toBe(true)
   })
 
-  it('in a large cluster number at most eight, are mutual, and connect all nodes', () => {
-    fc.assert(
+  it('in a large cluster number at most eight, are mutual, and connect all nodes', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: MESH_MAX + 1, max: 120 }), fc.integer({ min: 1, max: 4 }), (count, zones) => {
         const places = placesOf(count, zones)
         const links = new Map(places.map((place) => [place.name, neighboursOf(place, places).names]))

@@ -1,6 +1,6 @@
 /** A hidden key maps back to its value and its element, whatever characters they contain. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   checkElement,
@@ -18,8 +18,8 @@ import { compareKeys, KEY_BYTES_MAX, utf8Length } from '../../../src/core/model/
 const text = fc.string({ unit: fc.constantFrom('\0', '\u0001', '\u0002', '+', 'a', '\u{10ffff}'), maxLength: 6 })
 const element = text.map((name) => `f${name}`)
 
-it('a hidden key identifies its value and its element', () => {
-  fc.assert(
+it('a hidden key identifies its value and its element', async () => {
+  await fc.assert(
     fc.property(text, element, (key, of) => {
       const hidden = [elementKeyOf(key, of), `${shardPrefixOf(key, of)}0123456789`]
       expect(hidden.map(isHiddenKey)).toEqual([true, true])
@@ -30,8 +30,8 @@ it('a hidden key identifies its value and its element', () => {
   )
 })
 
-it('a hidden key sorts after ordinary keys, and outside the ranges of other values', () => {
-  fc.assert(
+it('a hidden key sorts after ordinary keys, and outside the ranges of other values', async () => {
+  await fc.assert(
     fc.property(text, text, element, (key, other, of) => {
       expect(compareKeys(elementKeyOf(key, of), `\u{10fffe}${other}`)).toBeGreaterThan(0)
       if (key !== other) expect(elementKeyOf(key, of).startsWith(hiddenPrefixOf(other))).toBe(false)

@@ -1,6 +1,6 @@
 /** The fast paths for shards and hidden keys give the same results as the built-in functions. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { readNaturals, writeNaturals } from '../../../src/core/model/json-text.ts'
 import { isKeyAt, readKey } from '../../../src/core/store/table/key-bytes.ts'
@@ -11,8 +11,8 @@ const natural = fc.oneof(
   fc.tuple(fc.nat(9_007_199), fc.constantFrom(-1, 0, 1)).map(([high, low]) => Math.abs(high * 1e9 + low)),
 )
 
-it('writes and reads arrays of natural numbers as JSON does', () => {
-  fc.assert(
+it('writes and reads arrays of natural numbers as JSON does', async () => {
+  await fc.assert(
     fc.property(fc.array(natural, { minLength: 1, maxLength: 3 }), (numbers) => {
       expect(Buffer.from(writeNaturals(numbers)).toString()).toBe(JSON.stringify(numbers))
       expect(readNaturals(writeNaturals(numbers))).toEqual(numbers)
@@ -26,10 +26,10 @@ it.each(['', '[', '[]', '[1,]', '[1,-2]', '[1.5]', '[1e3]', '[1,[2]]', '[1]2]', 
   (text) => expect(readNaturals(Buffer.from(text))).toBeUndefined(),
 )
 
-it('reads and compares keys that begin with the last code point', () => {
+it('reads and compares keys that begin with the last code point', async () => {
   const unit = fc.constantFrom('\u{10ffff}', '\u{10fffe}', 'a', 'b', '\0', 'é', 'x'.repeat(29))
   const key = fc.array(unit, { maxLength: 5 }).map((units) => units.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(key, key, (one, other) => {
       const bytes = Buffer.from(`-${one}\u{10ffff}`)
       const length = Buffer.byteLength(one)

@@ -1,14 +1,14 @@
 /** A view of a version vector behaves like a copy. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { VersionVector } from '../../../src/core/model/version-vector.ts'
 
 const ORIGINS = ['a', 'b', 'c'].map((name) => `${name}/1/2/0123456789`)
 const someStep = fc.tuple(fc.constantFrom('raise', 'clamp', 'view'), fc.constantFrom(...ORIGINS), fc.nat(20))
 
-it('a view keeps its times while the vector changes and further views are made', () => {
-  fc.assert(
+it('a view keeps its times while the vector changes and further views are made', async () => {
+  await fc.assert(
     fc.property(fc.array(someStep, { minLength: 20 }), (steps) => {
       const vector = new VersionVector()
       const views = []

@@ -1,6 +1,6 @@
 /** A reconciliation over a faulty channel finds exactly the keys that differ, or fails. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { liveEntry } from '../../../src/core/model/entry.ts'
 import { depth } from '../../support/depth.ts'
@@ -15,10 +15,10 @@ const noSketch: Tamper = (body) =>
   body.kind === 'cellsReply' ? { ...body, cells: body.cells.map((_, i) => (i % 4 === 3 ? 1 : i & 0x7f)) } : body
 
 describe('a reconciliation', () => {
-  it('finds exactly the keys that differ between both snapshots, or fails, whatever the channel does', () => {
+  it('finds exactly the keys that differ between both snapshots, or fails, whatever the channel does', async () => {
     const runs = depth(25, 150)
     let found = 0
-    fc.assert(
+    await fc.assert(
       fc.property(someKeys, someActs, (places, steps) => {
         const channel = channelOf(places)
         channel.begin()
@@ -35,9 +35,9 @@ describe('a reconciliation', () => {
     expect(found).toBeGreaterThan(runs / 4)
   })
 
-  it('falls back to a range search if the sketch cannot be decoded', () => {
+  it('falls back to a range search if the sketch cannot be decoded', async () => {
     let searched = 0
-    fc.assert(
+    await fc.assert(
       fc.property(someKeys, someActs, (places, steps) => {
         const channel = channelOf(places)
         channel.tamper = noSketch
@@ -53,9 +53,9 @@ describe('a reconciliation', () => {
     expect(searched).toBeGreaterThan(depth(3, 8))
   })
 
-  it('never accepts a message that was tampered with', () => {
+  it('never accepts a message that was tampered with', async () => {
     const aTamper = fc.record({ nth: fc.nat({ max: 12 }), at: fc.nat(), by: fc.integer({ min: 1, max: 255 }) })
-    fc.assert(
+    await fc.assert(
       fc.property(
         someKeys,
         fc.array(aTamper, { minLength: 1, maxLength: 4 }),

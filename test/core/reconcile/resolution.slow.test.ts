@@ -1,6 +1,6 @@
 /** A reconciliation between replicas, which applies its answers as they arrive and commits like a pull. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareWrites, type Entry, isExpired } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
@@ -87,8 +87,8 @@ function resolvedAtOnce(responder: ReplicaBench, requester: ReplicaBench): Entry
 }
 
 describe('a reconciliation in slices', () => {
-  it('has the same result for readers, watchers and the log as resolving all keys in one step', () => {
-    fc.assert(
+  it('has the same result for readers, watchers and the log as resolving all keys in one step', async () => {
+    await fc.assert(
       fc.property(aHistory, (history) => {
         const [responder, requester] = driftedApart(history)
         const expected = resolvedAtOnce(responder, requester)
@@ -106,8 +106,8 @@ describe('a reconciliation in slices', () => {
   })
 
   // A staged loser would be merged at the commit if its winner had been collected by then.
-  it('stages no entry that loses', () => {
-    fc.assert(
+  it('stages no entry that loses', async () => {
+    await fc.assert(
       fc.property(aHistory, (history) => {
         const [responder, requester] = driftedApart(history)
         const winners = resolvedAtOnce(responder, requester)
@@ -122,10 +122,10 @@ describe('a reconciliation in slices', () => {
     )
   })
 
-  it('leaves a log of which every prefix is a valid state, from which the node reaches the same values', () => {
+  it('leaves a log of which every prefix is a valid state, from which the node reaches the same values', async () => {
     const shownAt = ({ wallMs }: ReplicaBench, entries: readonly Entry[]): Entry[] =>
       entries.filter((entry) => entry.kind === 'live' && !isExpired(entry, wallMs))
-    fc.assert(
+    await fc.assert(
       fc.property(aHistory, (history) => {
         const [responder, requester] = driftedApart(history)
         const before = entriesOf(requester)
@@ -177,8 +177,8 @@ describe('a reconciliation in slices', () => {
     expect(requester.replica.floor).toBe(floor)
   })
 
-  it('converges under any writes of both sides between its messages', () => {
-    fc.assert(
+  it('converges under any writes of both sides between its messages', async () => {
+    await fc.assert(
       fc.property(aHistory, someWrites, (history, during) => {
         const nodes = driftedApart(history)
         linkAll(...nodes)

@@ -1,6 +1,6 @@
 /** The decoder finds exactly the keys that differ between two sketches, or reports that it is stuck. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CELLS_MAX, visits } from '../../../src/core/sketch/cell-mapping.ts'
 import { CELL_BYTES, Cells, cellsFromBytes } from '../../../src/core/sketch/cells.ts'
@@ -180,9 +180,9 @@ describe('the decoder with forged cells', () => {
     }
   })
 
-  it('terminates for arbitrary cells', () => {
+  it('terminates for arbitrary cells', async () => {
     const aSum = fc.oneof(fc.constantFrom(0, 1, 2, P - 1), fc.integer({ min: 0, max: P - 1 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(aSum, aSum, aSum), { maxLength: 40 }), (sums) => {
         const cells = new Cells(sums.length)
         cells.sums.set(sums.flat())

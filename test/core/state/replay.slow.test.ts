@@ -1,6 +1,6 @@
 /** Replaying a log: the whole log restores the replica's state, and every prefix gives a consistent one. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isAbove } from '../../../src/core/membership/forgotten-runs.ts'
 import { compareWrites, type Entry, type WrittenEntry } from '../../../src/core/model/entry.ts'
@@ -38,9 +38,9 @@ function sorted(vector: Iterable<readonly [string, number]>): (readonly [string,
 const EVERY_RECORD = ['write', 'burst', 'beat', 'return', 'resetClock'].map((verb) => ({ verb, at: 0, key: 'p' }))
 
 describe('a replayed log', () => {
-  it('restores entries, latest writes, the floor, members, forgotten runs, and the vector apart from idle time', () => {
+  it('restores entries, latest writes, the floor, members, forgotten runs, and the vector apart from idle time', async () => {
     const kinds = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anAction, { minLength: 5, maxLength: 60 }), (acts) => {
         const trio = new RandomTrio()
         for (const each of acts) trio.act(each)
@@ -90,8 +90,8 @@ describe('a replayed log', () => {
     ])
   })
 
-  it('claims only stored or collected writes after any prefix, and covers all stored entries', () => {
-    fc.assert(
+  it('claims only stored or collected writes after any prefix, and covers all stored entries', async () => {
+    await fc.assert(
       fc.property(fc.array(anAction, { minLength: 5, maxLength: 40 }), (acts) => {
         const trio = new RandomTrio()
         for (const each of acts) trio.act(each)

@@ -3,7 +3,7 @@
  * see.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Entry } from '../../../src/core/model/entry.ts'
 import { isEntryEvent, type WatchEvent } from '../../../src/core/model/watch-event.ts'
@@ -129,9 +129,9 @@ const EXPIRY_AT_ONE_NODE = [
 ]
 
 describe('a cursor', () => {
-  it('leaves no gap at any node after any events', () => {
+  it('leaves no gap at any node after any events', async () => {
     const step = fc.oneof({ weight: 3, arbitrary: anAction }, fc.constantFrom('follow', 'move 0', 'move 1', 'move 2'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 50 }), (steps) => {
         const trio = new RandomTrio()
         const watcher = new Watcher(trio.nodes[0] as ReplicaBench)

@@ -1,6 +1,6 @@
 /** Moving records and releasing chunks returns memory, and changes nothing that anybody has read or may read. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
@@ -59,8 +59,8 @@ function watchAllocations(): (buffer: ArrayBufferLike | undefined) => boolean {
 }
 
 describe('compaction', () => {
-  it('changes no entry, no frozen list, no snapshot and no value that was handed out', () => {
-    fc.assert(
+  it('changes no entry, no frozen list, no snapshot and no value that was handed out', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.constantFrom(1 / 3, 1 / 8, 1 / 32), (seed, deadShareMax) => {
         const rng = seededRng(seed)
         const below = (max: number): number => Math.floor(rng() * max)
@@ -135,9 +135,9 @@ describe('staged entries', () => {
     expect(lengths).toEqual([2, 2, 1])
   })
 
-  it('are each taken once and intact, in any mix of slices and single keys', () => {
+  it('are each taken once and intact, in any mix of slices and single keys', async () => {
     const someTakes = fc.array(fc.tuple(fc.nat(20), fc.nat(199)), { maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(someTakes, (takes) => {
         const entries = Array.from({ length: 200 }, (_, n) => entryOf(`k${n}`, 1 + n, (n * 37) % 500))
         const staged = new StagedEntries(SEED, allocatePlainChunk)

@@ -1,7 +1,7 @@
 /** The entry table against a `Map`. */
 
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { hashOf, seedOf, sketchKeyOf } from '../../../src/core/sketch/key-hash.ts'
@@ -60,8 +60,8 @@ describe('an entry table', () => {
     expect(rows.flatMap((row) => keys.filter((key) => table.records.isKey(row, key)))).toEqual(keys)
   })
 
-  it('returns each entry as it was added, and never changes an entry that it has returned', () => {
-    fc.assert(
+  it('returns each entry as it was added, and never changes an entry that it has returned', async () => {
+    await fc.assert(
       fc.property(fc.array(aChange, { maxLength: 300 }), (changes) => {
         const table = new EntryTable(SEED, allocatePlainChunk)
         const map = new Map<string, Entry>()

@@ -1,6 +1,6 @@
 /** The key index against a sorted array. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { tombstone } from '../../../src/core/model/entry.ts'
 import { inRange, type KeyRange } from '../../../src/core/model/key-range.ts'
@@ -97,8 +97,8 @@ function keyAt(i: number): string {
 }
 
 describe('a key index', () => {
-  it('visits a range like a sorted array, in both directions, while keys are added and removed', () => {
-    fc.assert(
+  it('visits a range like a sorted array, in both directions, while keys are added and removed', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 60 }), (steps) => {
         const bench = new Bench()
         for (const step of steps) {

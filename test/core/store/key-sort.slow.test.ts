@@ -1,6 +1,6 @@
 /** Sorted keys have the order of their bytes, for every kind of key that the sort treats in its own way. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { tombstone } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -28,8 +28,8 @@ function sort(keys: readonly string[]): { readonly sorted: string[]; readonly st
 }
 
 describe('sorting keys', () => {
-  it('sorts them by their bytes', () => {
-    fc.assert(
+  it('sorts them by their bytes', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.oneof(letters, anything, prefixed), { maxLength: 300, size: 'max' }), (keys) => {
         expect(sort(keys).sorted).toEqual([...keys].sort(compareKeys))
       }),
@@ -37,8 +37,8 @@ describe('sorting keys', () => {
     )
   })
 
-  it('sorts keys that occur many times, as those of retired rows do', () => {
-    fc.assert(
+  it('sorts keys that occur many times, as those of retired rows do', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(letters, prefixed), { minLength: 1 }), (few) => {
         const keys = scattered(400, (n) => few[n % few.length] ?? '')
         expect(sort(keys).sorted).toEqual([...keys].sort(compareKeys))

@@ -1,6 +1,6 @@
 /** The memory figures of a store depend on its entries alone, and not on the steps that led to them. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, entrySize, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
@@ -24,8 +24,8 @@ const someSteps = fc.array(
   { maxLength: 60, size: 'max' },
 )
 
-function afterEveryStep(check: (store: Store) => void): void {
-  fc.assert(
+async function afterEveryStep(check: (store: Store) => void): Promise<void> {
+  await fc.assert(
     fc.property(someSteps, (steps) => {
       const bench = new SteppedStore()
       const { store } = bench
@@ -48,15 +48,15 @@ function elementAt(moment: number, valueBytes: number): Entry {
 }
 
 describe('the memory of a store', () => {
-  it('counts exactly the tombstones and the expired values as backlog', () => {
-    afterEveryStep((store) => {
+  it('counts exactly the tombstones and the expired values as backlog', async () => {
+    await afterEveryStep((store) => {
       const garbage = store.all().filter((entry) => entry.kind === 'tombstone' || store.isLapsed(entry))
       expect(store.backlogBytes).toBe(garbage.reduce((sum, entry) => sum + GARBAGE_BYTES + entrySize(entry), 0))
     })
   })
 
-  it('equals that of a new store with the same entries', () => {
-    afterEveryStep((store) => {
+  it('equals that of a new store with the same entries', async () => {
+    await afterEveryStep((store) => {
       const fresh = newStore()
       for (const entry of store.all()) {
         fresh.apply(entry)

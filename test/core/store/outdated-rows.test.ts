@@ -1,6 +1,6 @@
 /** The outdated rows of a sketch against a map. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { OutdatedRows } from '../../../src/core/store/outdated-rows.ts'
 
@@ -8,8 +8,8 @@ import { OutdatedRows } from '../../../src/core/store/outdated-rows.ts'
 const aRow = fc.constantFrom(0, 1, 16_383, 16_384, 16_385, 49_152)
 const aStep = fc.oneof(fc.record({ row: aRow, weight: fc.integer({ min: 0, max: 2 ** 31 - 2 }) }), fc.constant('take'))
 
-it('keeps each row with its weight until it is removed, and refuses a row whose slot is occupied', () => {
-  fc.assert(
+it('keeps each row with its weight until it is removed, and refuses a row whose slot is occupied', async () => {
+  await fc.assert(
     fc.property(fc.array(aStep), (steps) => {
       const rows = new OutdatedRows()
       const model = new Map<number, number>()

@@ -1,6 +1,6 @@
 /** A pull's snapshot returns the entries of one instant, and its memory does not grow with the duration of the pull. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareEntries, type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -15,8 +15,8 @@ const someReads = fc.array(fc.tuple(fc.array(aStoreStep, { maxLength: 8 }), anEn
 const byKey = (a: Entry, b: Entry): number => compareKeys(a.key, b.key)
 
 /** Reads one entry after each group of steps, and the rest at the end. */
-function checkReads(mayCopy: boolean, check: (read: Entry[], held: Entry[]) => void): void {
-  fc.assert(
+async function checkReads(mayCopy: boolean, check: (read: Entry[], held: Entry[]) => void): Promise<void> {
+  await fc.assert(
     fc.property(someSteps, someReads, (before, groups) => {
       const bench = new SteppedStore()
       for (const step of before) bench.step(step)
@@ -35,12 +35,12 @@ function checkReads(mayCopy: boolean, check: (read: Entry[], held: Entry[]) => v
 }
 
 describe('the snapshot of a pull', () => {
-  it('returns exactly the original entries, however the store changes', () => {
-    checkReads(true, (read, held) => expect(read).toEqual(held))
+  it('returns exactly the original entries, however the store changes', async () => {
+    await checkReads(true, (read, held) => expect(read).toEqual(held))
   })
 
-  it('returns each key once, with its original or a later entry, if it has no memory for copies', () => {
-    checkReads(false, (read, held) => {
+  it('returns each key once, with its original or a later entry, if it has no memory for copies', async () => {
+    await checkReads(false, (read, held) => {
       expect(read.map(({ key }) => key)).toEqual(held.map(({ key }) => key))
       expect(read.filter((entry, at) => compareEntries(entry, held[at] as Entry) < 0)).toEqual([])
     })

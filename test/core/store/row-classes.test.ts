@@ -1,6 +1,6 @@
 /** Compares the classes of rows with a simple map. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { NO_CLASS, RowClasses } from '../../../src/core/store/indexes/row-classes.ts'
 import { depth } from '../../support/depth.ts'
@@ -9,7 +9,7 @@ const CLASSES = [1, 2, 255]
 /** Rows at both ends of several pages, with an unused page between them. */
 const ROWS = [0, 1, 4_095, 4_096, 4_097, 8_191, 12_288, 16_383]
 
-it('lists the rows of each class in order, however often they have changed their class', () => {
+it('lists the rows of each class in order, however often they have changed their class', async () => {
   const change = fc.tuple(fc.constantFrom(...ROWS), fc.constantFrom(NO_CLASS, ...CLASSES))
   const law = fc.property(fc.array(change, { maxLength: 40, size: 'max' }), (changes) => {
     const classes = new RowClasses(255)
@@ -20,5 +20,5 @@ it('lists the rows of each class in order, however often they have changed their
       expect(listed).toEqual(ROWS.filter((row) => model.get(row) === rowClass))
     }
   })
-  fc.assert(law, { numRuns: depth(100, 5_000) })
+  await fc.assert(law, { numRuns: depth(100, 5_000) })
 })

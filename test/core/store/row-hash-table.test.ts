@@ -1,6 +1,6 @@
 /** The hash table finds the same rows as a simple map, and its memory depends only on the number of rows. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RowHashTable } from '../../../src/core/store/table/row-hash-table.ts'
 import { depth } from '../../support/depth.ts'
@@ -23,7 +23,7 @@ function tableOf(rowCount: number): RowHashTable {
   return table
 }
 
-it('finds exactly the rows of each hash after any changes', () => {
+it('finds exactly the rows of each hash after any changes', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'remove', 'replace'), fc.constantFrom(...HASHES), fc.nat())
   const law = fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
     const table = new RowHashTable()
@@ -38,7 +38,7 @@ it('finds exactly the rows of each hash after any changes', () => {
     }
     for (const [k, rows] of model) expect(rowsWith(table, k)).toEqual(rows)
   })
-  fc.assert(law, { numRuns: depth(50, 5_000) })
+  await fc.assert(law, { numRuns: depth(50, 5_000) })
 })
 
 it('finds the remaining rows after its segments have split and shrunk', () => {

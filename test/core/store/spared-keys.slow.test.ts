@@ -1,6 +1,6 @@
 /** Compares collections that spare keys with a model that drops all due entries in one step. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Collection, collectionUpTo } from '../../../src/core/model/collection.ts'
 import { collectableFrom, type Entry, liveEntry, mergeEntry, tombstone } from '../../../src/core/model/entry.ts'
@@ -67,8 +67,8 @@ class Model {
 }
 
 describe('a collection with cuts', () => {
-  it('drops the same entries in slices as in one step, whatever earlier collections have spared', () => {
-    fc.assert(
+  it('drops the same entries in slices as in one step, whatever earlier collections have spared', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 60, size: 'max' }), (steps) => {
         const [store, model] = [newStore(), new Model()]
         const finish = (): void => {

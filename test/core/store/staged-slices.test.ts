@@ -1,6 +1,6 @@
 /** The store merges a committed exchange in slices, and watchers see the state after each slice. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, shownKeyOf } from '../../../src/core/model/hidden-key.ts'
@@ -24,9 +24,9 @@ function slicesOf(removed: readonly string[], written: readonly string[], max: n
   return slices
 }
 
-it('delivers every change once, and all changes of a small merged value in one slice', () => {
+it('delivers every change once, and all changes of a small merged value in one slice', async () => {
   const someKeys = fc.shuffledSubarray(KEYS)
-  fc.assert(
+  await fc.assert(
     fc.property(someKeys, someKeys, fc.integer({ min: 1, max: 6 }), (removed, written, max) => {
       const slices = slicesOf(removed, written, max)
       const all = [...removed, ...written]

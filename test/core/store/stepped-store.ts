@@ -1,6 +1,6 @@
 /** Random steps that change a store in every possible way. Few keys and times, so that the steps interact. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { HLC_EPOCH_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'

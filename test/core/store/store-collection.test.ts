@@ -3,7 +3,7 @@
  * dropped.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, isExpired, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
@@ -35,8 +35,8 @@ function drained(store: Store, floor: number, max: number): number {
 }
 
 describe('collecting', () => {
-  it('drops exactly the tombstones and expired values at or below the floor, and the counts stay right', () => {
-    fc.assert(
+  it('drops exactly the tombstones and expired values at or below the floor, and the counts stay right', async () => {
+    await fc.assert(
       fc.property(someSteps, fc.integer({ min: 0, max: 120 }), fc.constantFrom(1, 3, 100), (steps, moment, max) => {
         const bench = new SteppedStore()
         const { store } = bench
@@ -85,8 +85,8 @@ describe('collecting', () => {
     expect(store.all()).toEqual([older, late])
   })
 
-  it('leaves no trace of removed keys in indexes, walks and hashes', () => {
-    fc.assert(
+  it('leaves no trace of removed keys in indexes, walks and hashes', async () => {
+    await fc.assert(
       fc.property(someSteps, (steps) => {
         const bench = new SteppedStore()
         for (const step of steps) bench.step(step)
@@ -113,8 +113,8 @@ describe('collecting', () => {
 })
 
 describe('expiry', () => {
-  it('reports each visible entry once when it expires', () => {
-    fc.assert(
+  it('reports each visible entry once when it expires', async () => {
+    await fc.assert(
       fc.property(someSteps, (steps) => {
         const bench = new SteppedStore()
         const { store } = bench

@@ -2,7 +2,7 @@
  * Recovery copies keys and values directly from the log's bytes. The result must equal that of merging them as entries.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { liveEntry } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, HIDDEN } from '../../../src/core/model/hidden-key.ts'
@@ -41,9 +41,9 @@ function factsOf(store: Store): unknown {
   return { walked, digests, liveCount, heldCount, newestTime, bytes: originIndex.bytes }
 }
 
-it('a store has the same entries, counts and digests whether it loads values from the log or merges them', () => {
+it('a store has the same entries, counts and digests whether it loads values from the log or merges them', async () => {
   const [decoder, values] = [new RecordDecoder(), new LoggedValues()]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(anEntry, { maxLength: 8 }), { maxLength: 4 }), (records) => {
       const [loaded, merged] = [newStore(), newStore()]
       for (const entries of records) {

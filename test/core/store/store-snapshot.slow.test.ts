@@ -1,6 +1,6 @@
 /** A snapshot answers like a store that never changed, whatever happens to the original. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry, withoutValue } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -31,8 +31,8 @@ function putAll(store: Store, prefix: string, count: number, valueBytes = 8): vo
 const byKey = (a: Entry, b: Entry): number => compareKeys(a.key, b.key)
 
 describe('a snapshot of a store', () => {
-  it('keeps the original entries and summary, however the store changes', () => {
-    fc.assert(
+  it('keeps the original entries and summary, however the store changes', async () => {
+    await fc.assert(
       fc.property(someSteps, someSteps, (before, after) => {
         const bench = new SteppedStore()
         const { store } = bench
@@ -56,9 +56,9 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('lists each original entry once, however reads and changes interleave', () => {
+  it('lists each original entry once, however reads and changes interleave', async () => {
     const someReads = fc.array(fc.oneof(aStoreStep, aStoreStep, aStoreStep, fc.constant('read')), { size: 'medium' })
-    fc.assert(
+    await fc.assert(
       fc.property(someSteps, someReads, fc.constantFrom(undefined, 0), (before, after, onlyFromRow) => {
         const bench = new SteppedStore()
         for (const step of before) bench.step(step)
@@ -75,9 +75,9 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('leaves out exactly the values that its reader does not need', () => {
+  it('leaves out exactly the values that its reader does not need', async () => {
     const omitsValue = ({ expiresAt }: Entry): boolean => expiresAt !== undefined
-    fc.assert(
+    await fc.assert(
       fc.property(someSteps, someSteps, (before, after) => {
         const bench = new SteppedStore()
         const { store } = bench
@@ -92,8 +92,8 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('is independent of other open snapshots', () => {
-    fc.assert(
+  it('is independent of other open snapshots', async () => {
+    await fc.assert(
       fc.property(fc.array(someSteps, { maxLength: 4 }), (rounds) => {
         const bench = new SteppedStore()
         const snapshots = rounds.map((steps) => {

@@ -1,7 +1,7 @@
 /** The store against a simple model: held entries, entries that a vector does not cover, and the fingerprint. */
 
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, isSameEntry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -55,8 +55,8 @@ function expectHolds(store: Store, held: readonly Entry[], seen: VersionVector):
 }
 
 describe('the store', () => {
-  it('uses the greatest version of each key for reads, walks, pulls and the fingerprint', () => {
-    fc.assert(
+  it('uses the greatest version of each key for reads, walks, pulls and the fingerprint', async () => {
+    await fc.assert(
       fc.property(someEntries, fc.array(fc.tuple(anOrigin, fc.nat(80))), (entries, claims) => {
         const [store, seen] = [newStore(), new VersionVector()]
         seen.union(claims)
@@ -72,13 +72,13 @@ describe('the store', () => {
     )
   })
 
-  it('does not change values that were already read when their keys are overwritten', () => {
+  it('does not change values that were already read when their keys are overwritten', async () => {
     const aStep = fc.record({
       key: fc.integer({ min: 0, max: 99 }),
       length: fc.integer({ min: 0, max: 9 }),
       read: fc.constantFrom('nothing', 'nothing', 'nothing', 'entry', 'value', 'list'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(aStep, { minLength: 50, maxLength: 300 }), (steps) => {
         const store = newStore()
         const held = new Map<string, { readonly time: number; readonly value: Uint8Array }>()

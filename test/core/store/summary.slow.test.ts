@@ -1,6 +1,6 @@
 /** A store's summary always equals a new summary of its entries, and can be computed as of a moment ago. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
@@ -43,8 +43,8 @@ function isSame(a: Cells, b: Cells): boolean {
 }
 
 describe('a summary', () => {
-  it('equals a new summary of the stored entries after every step', () => {
-    fc.assert(
+  it('equals a new summary of the stored entries after every step', async () => {
+    await fc.assert(
       fc.property(someSteps, (steps) => {
         const bench = new SteppedStore()
         const { store } = bench
@@ -67,8 +67,8 @@ describe('a summary', () => {
   })
 
   // Reading the sketch brings it up to date, so a read after every step never sees two changes of one row.
-  it('has the right sketch after many steps without a reader', () => {
-    fc.assert(
+  it('has the right sketch after many steps without a reader', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(aStoreStep, { minLength: 20, maxLength: 40 }), { minLength: 3 }), (rounds) => {
         const bench = new SteppedStore()
         for (const steps of rounds) {
@@ -89,9 +89,9 @@ describe('a summary', () => {
     expect(summary.pendingUpdates).toBeLessThan(before)
   })
 
-  it('stays correct when the sketch is updated in slices while the store changes', () => {
+  it('stays correct when the sketch is updated in slices while the store changes', async () => {
     const someSlices = fc.array(fc.tuple(aStoreStep, fc.integer({ min: 0, max: 2 })), { maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(someSteps, someSlices, (steps, slices) => {
         const bench = new SteppedStore()
         const { store } = bench
@@ -112,8 +112,8 @@ describe('a summary', () => {
     )
   })
 
-  it('has a sum of all entries, from which each can be subtracted', () => {
-    fc.assert(
+  it('has a sum of all entries, from which each can be subtracted', async () => {
+    await fc.assert(
       fc.property(fc.array(anEntry, { maxLength: 20 }), (entries) => {
         const store = newStore()
         for (const entry of entries) store.apply(entry)
@@ -159,8 +159,8 @@ function expectAsOf(versions: readonly (readonly [string, number, string])[]): v
 }
 
 describe('the fingerprint as of an earlier time', () => {
-  it('equals that of a store with the versions up to that time, when they arrived in order', () => {
-    fc.assert(
+  it('equals that of a store with the versions up to that time, when they arrived in order', async () => {
+    await fc.assert(
       fc.property(someVersions, (versions) => {
         expectAsOf(versions.toSorted((a, b) => a[1] - b[1] || (a[2] < b[2] ? -1 : 1)))
       }),

@@ -3,7 +3,7 @@
  * snapshot.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
@@ -98,8 +98,8 @@ class Channel extends FaultyChannel<Pull | Piece | ExchangeEnded> {
 }
 
 describe('an exchange', () => {
-  it('delivers exactly one snapshot despite channel faults and restarts of the responder', () => {
-    fc.assert(
+  it('delivers exactly one snapshot despite channel faults and restarts of the responder', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 40 }), someActs, (entries, acts) => {
         const channel = new Channel(entries)
         channel.finish(acts)

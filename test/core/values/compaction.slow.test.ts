@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
@@ -69,8 +69,8 @@ function hasAllValues(push: readonly Operation[], known: ReadonlySet<Operation>)
   )
 }
 
-it('every node computes the correct total after every step', () => {
-  fc.assert(
+it('every node computes the correct total after every step', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
       let runs = 0
       const lives = Array.from(

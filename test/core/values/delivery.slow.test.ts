@@ -1,6 +1,6 @@
 /** Nodes converge on the correct value, whatever the order in which they receive each other's writes. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, put, set } from '../../../src/core/values/operations.ts'
@@ -72,26 +72,30 @@ function byVersion(one: Operation, other: Operation): number {
 }
 
 describe('a merged value', () => {
-  it('has one total for any order of delivery: all additions that no reset had seen', () => {
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 25, size: 'max' }), fc.infiniteStream(fc.nat()), (steps, shuffle) => {
-        const { operations, nodes } = run(steps, (node, kind, number) => {
-          if (kind === 'add') return node.write(add, '', number)
-          return kind === 'put' ? node.write(set, bytes(number)) : node.write(deleteAll)
-        })
-        const entries = operations.flatMap((one) => one.entries)
-        const order = entries.map((entry) => ({ entry, rank: shuffle.next().value as number }))
-        for (const [i, node] of nodes.entries())
-          node.take(order.sort((a, b) => (i === 1 ? b.rank - a.rank : a.rank - b.rank)).map(({ entry }) => entry))
-        const totals = nodes.map((node) => node.total)
-        expect(totals).toEqual(nodes.map(() => expected(operations)))
-      }),
+  it('has one total for any order of delivery: all additions that no reset had seen', async () => {
+    await fc.assert(
+      fc.property(
+        fc.array(step, { maxLength: 25, size: 'max' }),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        (steps, shuffle) => {
+          const { operations, nodes } = run(steps, (node, kind, number) => {
+            if (kind === 'add') return node.write(add, '', number)
+            return kind === 'put' ? node.write(set, bytes(number)) : node.write(deleteAll)
+          })
+          const entries = operations.flatMap((one) => one.entries)
+          const order = entries.map((entry) => ({ entry, rank: shuffle.next().value as number }))
+          for (const [i, node] of nodes.entries())
+            node.take(order.sort((a, b) => (i === 1 ? b.rank - a.rank : a.rank - b.rank)).map(({ entry }) => entry))
+          const totals = nodes.map((node) => node.total)
+          expect(totals).toEqual(nodes.map(() => expected(operations)))
+        },
+      ),
       { numRuns: depth(100, 500) },
     )
   })
 
-  it('keeps each field that no removal had seen', () => {
-    fc.assert(
+  it('keeps each field that no removal had seen', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const { operations, nodes } = run(steps, (node, kind, number) => {
           const field = `f${number}`

@@ -1,6 +1,6 @@
 /** The index of a large value sorts elements by name, whether they are stored as entries or as shards. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -26,7 +26,7 @@ function fieldOf(name: string, isCounted: boolean): Change {
     : { kind: 'putElement', key, element, value: Buffer.from('1') }
 }
 
-it('lists each field once and in order, even if names contain U+0000', () => {
+it('lists each field once and in order, even if names contain U+0000', async () => {
   const counted = fc.subarray(NAMES)
   const order = fc.shuffledSubarray(NAMES, { minLength: NAMES.length })
   const law = fc.property(order, counted, (names, countedNames) => {
@@ -36,7 +36,7 @@ it('lists each field once and in order, even if names contain U+0000', () => {
     const fields = node.value(key).collection('map')?.byName(0, Number.POSITIVE_INFINITY)
     expect(fields?.map(([name]) => name)).toEqual([...names, ...FILLERS].sort(compareKeys))
   })
-  fc.assert(law, { numRuns: depth(15, 1_000) })
+  await fc.assert(law, { numRuns: depth(15, 1_000) })
 })
 
 it('reads each counted field once while it is built, however many slices that takes', () => {

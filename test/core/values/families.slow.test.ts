@@ -1,6 +1,6 @@
 /** A family groups the rows of one merged value. These tests compare the families with a scan of all rows. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, isMarkerKey, ownerOf, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
@@ -31,7 +31,7 @@ function newStore(): readonly [Store, Families] {
   return [store, new Families(store)]
 }
 
-it('a family has exactly the living rows of its merged value, and a small one without markers has them in key order', () => {
+it('a family has exactly the living rows of its merged value, and a small one without markers has them in key order', async () => {
   const property = fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
     const [store, families] = newStore()
     let time = 0
@@ -50,7 +50,7 @@ it('a family has exactly the living rows of its merged value, and a small one wi
       expectRecount(store, families)
     }
   })
-  fc.assert(property, { numRuns: depth(60, 2_000) })
+  await fc.assert(property, { numRuns: depth(60, 2_000) })
 })
 
 function expectRecount(store: Store, families: Families): void {

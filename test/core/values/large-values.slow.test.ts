@@ -1,6 +1,6 @@
 /** A large value behaves like a small one, although markers delete and expire it, and its index stays correct. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { freshIndex } from '../../../sim/oracle/fresh-index.ts'
 import { isMarkerKey } from '../../../src/core/model/hidden-key.ts'
@@ -95,8 +95,8 @@ describe('a large value', () => {
   it.each([
     ['through partitions', stepsOf(lasting, ['keep', 'keep', 'cut', 'join'])],
     ['with expiries', stepsOf(expiring, ['keep'])],
-  ])('has the same elements as a small one after the same calls, %s', (_, steps) => {
-    fc.assert(
+  ])('has the same elements as a small one after the same calls, %s', async (_, steps) => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const [large, small, bulk] = [pair(1), pair(1_000), pairShortOfMemory()].map((nodes) => {
           const found: unknown[] = []

@@ -3,7 +3,7 @@
  * Examples cover calls that are concurrent with the end of a value, which the model leaves open.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decidingRequest, type ExpiryCall } from '../../../sim/oracle/latest-request.ts'
 import { isSeen } from '../../../sim/oracle/value-ledger.ts'
@@ -135,12 +135,12 @@ describe.each([
   ['ranking', collectionChange('z'), [add('z0')]],
   ['map with an index', collectionChange('f'), [...fill(LISTED_ROWS_MAX + 1), touch(200_000)]],
 ])('a %s', (_, change, first) => {
-  it('gets the expiry that the model chooses, with and without markers', () => {
+  it('gets the expiry that the model chooses, with and without markers', async () => {
     const smallMax = first.length > 1 ? fc.constant(256) : fc.constantFrom(256, 256, 0, 1)
     const property = fc.property(smallMax, fc.boolean(), stepsOf(change), (smallValueEntriesMax, exists, steps) => {
       expectModelExpiry(exists || first.length > 1 ? first : [], steps, smallValueEntriesMax)
     })
-    fc.assert(property, { numRuns: depth(10, 3_000) })
+    await fc.assert(property, { numRuns: depth(10, 3_000) })
   })
 })
 

@@ -1,6 +1,6 @@
 /** The estimate of what a write rewrites is compared with the entries that it really computes. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { ELEMENT_WRITE_BYTES } from '../../../src/core/values/element-cost.ts'
@@ -22,7 +22,7 @@ const whole = fc.constantFrom<Change>({ kind: 'touch', key, ttlMs: 60_000 }, { k
 const repeated = fc.tuple(whole, fc.constantFrom(1, 20)).map(([change, length]) => Array.from({ length }, () => change))
 const write = fc.array(fc.oneof(fields, repeated), { minLength: 1, maxLength: 6 }).map((parts) => parts.flat())
 
-it('covers the elements that the write itself has added', () => {
+it('covers the elements that the write itself has added', async () => {
   const law = fc.property(fields, write, fc.boolean(), (stored, changes, prefersMarkers) => {
     const [node] = cluster(['a'] as const)
     node.change(...stored)
@@ -32,7 +32,7 @@ it('covers the elements that the write itself has added', () => {
     // An addition after a delete rewrites the shards that the delete has reset once more.
     expect(computed.changes.length).toBeLessThanOrEqual(2 * estimate + OWN_ENTRIES_MAX * changes.length)
   })
-  fc.assert(law, { numRuns: depth(30, 1_000) })
+  await fc.assert(law, { numRuns: depth(30, 1_000) })
 })
 
 it('counts only the visible elements of a value whose former ones await the sweep', () => {

@@ -1,6 +1,6 @@
 /** The rule `decoded` changes nothing that readers see. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { freshIndex } from '../../../sim/oracle/fresh-index.ts'
 import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
@@ -45,7 +45,7 @@ function arrive({ replica, wallMs }: ReplicaBench, element: string, { from, pods
   }
 }
 
-it.each(['', 'fvisits', 'zada'])('the element "%s" reads as it does from the store', (element) => {
+it.each(['', 'fvisits', 'zada'])('the element "%s" reads as it does from the store', async (element) => {
   const aChange = fc.constantFrom<Change>(
     { kind: 'add', key, element, by: 0.3 },
     { kind: 'delete', key },
@@ -56,7 +56,7 @@ it.each(['', 'fvisits', 'zada'])('the element "%s" reads as it does from the sto
     const { total, isThere, shards } = readCounter(one.element(element))
     return { total, isThere, shards: JSON.stringify(shards), elements: readParts(one, { limit: 9 }, 999).elements }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(anArrival, aChange), { minLength: 10 }),
       fc.constantFrom(32, 256),

@@ -1,6 +1,6 @@
 /** A pull changes markers and elements in any order, and the index learns of all these changes together. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { indexFault } from '../../../sim/checkers/values/kept-index.ts'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
@@ -53,7 +53,7 @@ const pulledWrite = fc.record({
   back: fc.integer({ min: 1, max: 8 }),
 })
 
-it('maintains an index that equals one rebuilt from the same entries, after any pulls', () => {
+it('maintains an index that equals one rebuilt from the same entries, after any pulls', async () => {
   const pulls = fc.array(fc.array(pulledWrite, { maxLength: 6 }), { maxLength: 8 })
   const fillers = Array.from({ length: LISTED_ROWS_MAX }, (_, at) =>
     liveEntry(memberKey(`filler${at}`), 1 + at, OTHER_ORIGIN, new Uint8Array()),
@@ -78,5 +78,5 @@ it('maintains an index that equals one rebuilt from the same entries, after any 
       expect(indexFault(node.value, fresh.value)).toBeUndefined()
     }
   })
-  fc.assert(property, { numRuns: depth(30, 300) })
+  await fc.assert(property, { numRuns: depth(30, 300) })
 })

@@ -1,7 +1,7 @@
 /** Readers see each merged value as one entry among the plain ones, however its internal entries change. */
 
 import { isUtf8 } from 'node:buffer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Entry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, shownKeyOf } from '../../../src/core/model/hidden-key.ts'
@@ -98,7 +98,7 @@ it('invalid UTF-8 is rendered as U+FFFD, so that any JSON parser accepts it', ()
   expect(Buffer.from(value ?? []).toString()).toBe('{"x":"M\ufffdller \ufffd\ufffd"}')
 })
 
-it('valid UTF-8 is preserved, and each invalid byte becomes one U+FFFD', () => {
+it('valid UTF-8 is preserved, and each invalid byte becomes one U+FFFD', async () => {
   const edges = fc.constantFrom(
     0x41,
     0x80,
@@ -121,7 +121,7 @@ it('valid UTF-8 is preserved, and each invalid byte becomes one U+FFFD', () => {
     const length = [1, 2, 3, 4].find((end) => isUtf8(bytes.subarray(0, end)))
     return (length === undefined ? '\ufffd' : bytes.toString('utf8', 0, length)) + expected(bytes.subarray(length ?? 1))
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edges, { maxLength: 200, size: 'max' }), (bytes) => {
       expect(JSON.parse(fieldJson(Uint8Array.from(bytes)))).toBe(expected(Buffer.from(bytes)))
     }),

@@ -1,14 +1,14 @@
 /** The manual's remedy for concurrent batches: the same keys in the same order. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { cluster } from '../clusters.ts'
 import { keysOf, put } from '../memory/short-memory.ts'
 import { deliverAll } from '../replica-bench.ts'
 
-it('one of two batches in the same millisecond wins all keys, if both list them in the same order', () => {
+it('one of two batches in the same millisecond wins all keys, if both list them in the same order', async () => {
   const keys = keysOf('k', 6)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(8), { minLength: 2, maxLength: 2 }), (earlierWrites) => {
       const nodes = cluster(['a', 'b'] as const)
       for (const [at, node] of nodes.entries()) {

@@ -1,12 +1,12 @@
 /** The idempotency keys of recent writes. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { IdempotencyKeys } from '../../../src/core/writes/idempotency-keys.ts'
 
-it('an idempotency key maps to the latest version of its request, in whatever order requests arrive', () => {
+it('an idempotency key maps to the latest version of its request, in whatever order requests arrive', async () => {
   const request = fc.record({ client: fc.constantFrom('a', 'b'), request: fc.integer({ min: 1, max: 20 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 60 }), request, (added, other) => {
       const keys = new IdempotencyKeys(0)
       const versions = new Map<string, number>()

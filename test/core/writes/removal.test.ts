@@ -1,6 +1,6 @@
 /** A removal applies to the version of a value that its author has seen, and to no newer one. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareWrites, type Entry, liveEntry, mergeEntry, tombstone } from '../../../src/core/model/entry.ts'
 import type { ComputedChange } from '../../../src/core/model/entry-change.ts'
@@ -72,7 +72,7 @@ describe('a removal', () => {
     expect(again.read('k')).toBeUndefined()
   })
 
-  it('is ordered consistently with puts, deletes and touches', () => {
+  it('is ordered consistently with puts, deletes and touches', async () => {
     const version = fc.record({ time: fc.integer({ min: 1, max: 4 }), origin: fc.constantFrom('a/1/0/x', 'b/1/0/x') })
     const write = fc.record({ version, renews: fc.option(version), ends: fc.boolean(), isDelete: fc.boolean() })
     const entry = write.map(({ version: { time, origin }, renews, ends, isDelete }): Entry => {
@@ -82,7 +82,7 @@ describe('a removal', () => {
     })
     const merged = (entries: readonly Entry[]): Entry | undefined =>
       entries.reduce<Entry | undefined>((held, next) => mergeEntry(held, next), undefined)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 1, maxLength: 6 }), (entries) => {
         const [one, other] = [merged(entries), merged(entries.toReversed())]
         expect(one !== undefined && other !== undefined && compareWrites(one, other)).toBe(0)

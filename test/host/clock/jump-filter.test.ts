@@ -1,6 +1,6 @@
 /** The time of a node stays right while one clock is wrong, and follows the machine whenever that may be right. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { hlcFromUnixMs, CLOCK_TOLERANCE_MS as TOLERANCE_MS } from '../../../src/core/model/hybrid-clock.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
@@ -91,7 +91,7 @@ function started(offMs: number, peers: Record<string, number>, loggedMs: number 
 const jumps = fc.oneof(fc.integer({ min: 4_001, max: 1e11 }), fc.integer({ min: -1e11, max: -4_001 }))
 
 describe('a running node', () => {
-  it('keeps the right time through any jumps, as long as one member has the right time', () => {
+  it('keeps the right time through any jumps, as long as one member has the right time', async () => {
     const peers = fc.constantFrom({ a: 0 }, { a: 0, b: 0 }, { a: -900, b: 0, c: -300 })
     const law = (clocks: Record<string, number>, offsetsMs: number[]): void => {
       const machine = running(clocks)
@@ -103,7 +103,7 @@ describe('a running node', () => {
         expect(machine.errorMs).toBe(0)
       }
     }
-    fc.assert(fc.property(peers, fc.array(jumps, { maxLength: 3 }), law))
+    await fc.assert(fc.property(peers, fc.array(jumps, { maxLength: 3 }), law))
   })
 
   it('reports the jump, and logs it and its end once', () => {
@@ -253,7 +253,7 @@ describe.each([
     expect(started(45_000, {}, loggedMs).errorMs).toBe(45_000)
   })
 
-  it('never changes its time while all clocks keep their differences, whichever members it reaches', () => {
+  it('never changes its time while all clocks keep their differences, whichever members it reaches', async () => {
     const offsets = fc.integer({ min: -50_000, max: 50_000 })
     const partitions = fc.array(fc.subarray(['a', 'b', 'c', 'd']), { maxLength: 5 })
     const law = (offMs: number, clocks: Record<string, number>, reached: string[][]): void => {
@@ -264,7 +264,9 @@ describe.each([
         expect(machine.run(15).errorMs).toBe(errorMs)
       }
     }
-    fc.assert(fc.property(offsets, fc.record({ a: offsets, b: offsets, c: offsets, d: offsets }), partitions, law))
+    await fc.assert(
+      fc.property(offsets, fc.record({ a: offsets, b: offsets, c: offsets, d: offsets }), partitions, law),
+    )
   })
 })
 

@@ -1,6 +1,6 @@
 /** The report embeds the whole run as data and never as markup, and its board selects the right events. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import type { EventOf, RecordedEvent, Recording } from '../../../sim/history/recording.ts'
 import { Board } from '../../../sim/report/page/board/board.ts'
@@ -117,8 +117,8 @@ describe('the rows of faults', () => {
       return { faults, width, ...faultRows(faults, scale) }
     })
 
-  it('give each label room inside the picture, clear of all other bars and labels', () => {
-    fc.assert(
+  it('give each label room inside the picture, clear of all other bars and labels', async () => {
+    await fc.assert(
       fc.property(layouts, ({ bars, width }) => {
         const edges = new Map<number, number>()
         for (const { fault, row, x0, x1, labelX } of bars) {
@@ -131,16 +131,16 @@ describe('the rows of faults', () => {
     )
   })
 
-  it('count each fault that they have no room for', () => {
-    fc.assert(fc.property(layouts, ({ faults, bars, omitted }) => bars.length + omitted === faults.length))
+  it('count each fault that they have no room for', async () => {
+    await fc.assert(fc.property(layouts, ({ faults, bars, omitted }) => bars.length + omitted === faults.length))
   })
 })
 
 describe('a time scale', () => {
-  it('keeps the time under the pointer in place, and never leaves the run', () => {
+  it('keeps the time under the pointer in place, and never leaves the run', async () => {
     const factor = fc.double({ min: 0.01, max: 20, noNaN: true })
     const moves = fc.array(fc.tuple(factor, fc.integer({ min: 0, max: 1000 }), fc.integer({ min: -2000, max: 2000 })))
-    fc.assert(
+    await fc.assert(
       fc.property(moves, (list) => {
         const scale = new TimeScale(60_000)
         scale.width = 1000

@@ -1,6 +1,6 @@
 /** A damaged log continues behind its valid prefix. The valid records behind the damage are passed on separately. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
@@ -56,8 +56,8 @@ describe('a damaged log', () => {
     }
   })
 
-  it('can read a quarantined record of any kind', () => {
-    fc.assert(
+  it('can read a quarantined record of any kind', async () => {
+    await fc.assert(
       fc.property(logRecord, (record) => {
         const intact = bytesOf(imageOf([record], true), FIRST)
         const { report } = openDamaged(new Map([[QUARANTINE_PREFIX + FIRST, intact]]))
