@@ -1,6 +1,6 @@
 /** Keyv turns a failed read into a miss, which must not hide the client's only notice of lost writes. */
 
-import Keyv from 'keyv'
+import Keyv from 'keyv-5'
 import { expect, it, vi } from 'vitest'
 import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { COVER_MS } from '../../src/client/store/watch-resume.ts'

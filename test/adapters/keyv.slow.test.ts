@@ -1,6 +1,6 @@
 /** The Keyv adapter clears a large namespace. */
 
-import Keyv from 'keyv'
+import Keyv from 'keyv-5'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { connect } from '../../src/client/connect.ts'

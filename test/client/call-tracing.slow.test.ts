@@ -16,7 +16,7 @@ const exporter = new InMemorySpanExporter()
 new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register()
 const node = await createNode({ name: 'a', listen: '127.0.0.1:0', logLevel: 'silent' })
 const kv = connect(node.url)
-const serve = (_, at) => tracer.startActiveSpan('request', async (span) => {
+const serve = (_, at) => trace.getTracer('application').startActiveSpan('request', async (span) => {
   const key = 'user/' + at
   await kv.put(key, at)
   await node.get(key)
