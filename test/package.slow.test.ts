@@ -177,21 +177,12 @@ describeTogether('the package', () => {
     })
   })
 
-  it('tells an old Node.js in one sentence: by the command, in the clone, by import and by require', async () => {
-    const sentence = 'hearsay needs Node.js 20.19 or a later 20, or 22.12 or later, but this is Node.js 18.1.0.\n'
-    const age = `Object.defineProperty(process.versions, 'node', { value: '18.1.0' })`
-    const run = (...words: string[]) =>
-      runInPackage(process.execPath, '--import', `data:text/javascript,${age}`, ...words)
-    for (const file of [COMMAND, join(ROOT, 'scripts/node-version/clone.js')])
-      expect(await run(file)).toEqual({ code: 1, stdout: '', stderr: sentence })
-    const load = `for (const name of ['hearsay', 'client', 'offline', 'sim']) {
-      const tell = (error) => console.log(error.message)
-      import('./dist/src/library/' + name + '.js').catch(tell)
-      try { require('./dist/src/commonjs/' + name + '.cjs') } catch (error) { tell(error) }
-    }`
-    expect((await run('-e', load)).stdout).toBe(sentence.repeat(8))
-    // An old Node.js would refuse this import before the check runs.
-    const library = readdirSync(join(ROOT, 'dist/src/library')).map((file) => read(`dist/src/library/${file}`))
-    expect(library.join('')).not.toMatch(/import \{.*crc32.*\} from "node:zlib"/)
+  it('tells an old Node.js in one sentence that the command needs a newer one', async () => {
+    const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '24.16.0' })`
+    expect(await runInPackage(process.execPath, '--import', pretend, COMMAND)).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: 'hearsay needs Node.js 26 or later, but this is Node.js 24.16.0.\n',
+    })
   })
 })

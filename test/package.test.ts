@@ -1,7 +1,5 @@
 /** The package builds at each kind of install, runs no script for its users, and its lockfile names no host. */
 
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { ROOT, read, runIn } from './package-setup.ts'
 import { describeTogether } from './support/cleanup.ts'
@@ -30,14 +28,18 @@ describeTogether('the package', () => {
     expect(out).toBe('true HearsayError bytes connect json offline string withSchema\n')
   })
 
-  it('refuses the versions of Node.js that package.json excludes, and neither Bun nor Deno', async () => {
-    const { refusalOf } = await import(pathToFileURL(join(ROOT, 'scripts/node-version/check.js')).href)
+  it.each([
+    [{ node: '8.17.0' }, 1],
+    [{ node: '25.9.0' }, 1],
+    [{ node: '26.0.0' }, 0],
+    [{ node: '100.0.0' }, 0],
+    [{ node: '22.6.0', bun: '1' }, 0],
+    [{ node: '20.11.1', deno: '2' }, 0],
+  ])('ends the check of the runtime %o with %i, as package.json demands', async (versions, code) => {
     expect(JSON.parse(read('package.json')).engines.node).toBe('>=26')
-    const old = ['8.17.0', '18.20.8', '20.19.0', '22.12.0', '25.9.0']
-    const all = [...old, '26.0.0', '100.0.0', '']
-    expect(all.filter((node) => refusalOf({ node }))).toEqual(old)
-    expect(refusalOf({ node: '22.6.0', bun: '1' })).toBeUndefined()
-    expect(refusalOf({ node: '20.11.1', deno: '2' })).toBeUndefined()
+    const pretend = `data:text/javascript,Object.defineProperty(process, 'versions', { value: ${JSON.stringify(versions)} })`
+    const check = await runIn(ROOT, process.execPath, '--import', pretend, 'scripts/node-version/check.js')
+    expect(check.code).toBe(code)
   })
 
   it('brings no package that runs a script at its installation', () => {

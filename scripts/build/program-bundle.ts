@@ -3,7 +3,7 @@
  * `hearsay/local` and `hearsay/sim` into `dist/src/library`. That halves the CPU time of their start: Node.js loads a few large files instead of 80 to 300 small
  * ones. Each verb stays a file of its own, and loads when it runs. Files in `chunks/` are as deep as those in
  * `src/cli/…`, so that paths relative to a module stay right. All are ASCII, since one other character makes V8 read a
- * whole file as UTF-16. Each bundle for Node.js first checks the version of Node.js (`node-version/`).
+ * whole file as UTF-16.
  */
 
 import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
@@ -12,12 +12,9 @@ import { basename, join, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 import { patch, substitute } from './patches.ts'
 
-const CHECK = 'node-version'
 const YARGS_FALLBACK = 'mainFilename || process.cwd()'
 const SIMULATOR_PATH = '`../../../sim/'
-const CHECK_FILE = 'scripts/node-version/library.js'
-/** The other entries run in browsers too, and need a store from one of these. */
-const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'local', 'sim'])
+const WITH_SIDE_EFFECTS = ['scripts/node-version/check.js', 'src/cli/program.ts']
 
 /**
  * The library contains a copy of ws, because the package breaks when an application bundles it: esbuild cannot convert its
@@ -96,7 +93,8 @@ async function bundleCommand(root: string): Promise<void> {
       {
         // package.json says that no module has side effects, but the command consists of them.
         name: 'keep-command',
-        transform: (_, id) => (id === join(root, 'src/cli/program.ts') ? { moduleSideEffects: true } : null),
+        transform: (_, id) =>
+          WITH_SIDE_EFFECTS.some((file) => id === join(root, file)) ? { moduleSideEffects: true } : null,
       },
     ],
     checks: { ineffectiveDynamicImport: false },
@@ -128,7 +126,6 @@ async function bundleLibrary(root: string): Promise<void> {
       'sim-command': 'sim/command.ts',
       'sim-listing': 'sim/listing.ts',
       'soak-worker': 'sim/soak/soak-worker.ts',
-      [CHECK]: CHECK_FILE,
     },
     platform: 'node',
     external: [...Object.keys(shared), PACKAGES_BUT_WS],
@@ -137,14 +134,8 @@ async function bundleLibrary(root: string): Promise<void> {
       wordMasksInWs(join(root, 'src/transport/word-mask.ts')),
       builtinsWithoutRequire(),
       realTicksInWs(join(root, 'src/platform/real-timers.ts')),
-      // An old Node.js would refuse the import of `crc32` before the check runs.
-      substitute(
-        'node:zlib',
-        "import zlib from 'node:zlib'\nexport const { constants, crc32, deflateRawSync, inflateRawSync } = zlib",
-      ),
     ],
     output: {
-      intro: ({ name, isEntry }) => (isEntry && NODE_ENTRIES.has(name) ? `import './${CHECK}.js';` : ''),
       dir: 'dist/src/library',
       charset: 'ascii',
       comments: false,
@@ -192,7 +183,7 @@ async function bundleCommonJs(root: string): Promise<void> {
   }
   const { output } = await build({
     cwd: join(root, 'dist'),
-    input: { ...entries, [CHECK]: join(root, CHECK_FILE) },
+    input: entries,
     platform: 'node',
     external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
     plugins: [
@@ -213,7 +204,6 @@ async function bundleCommonJs(root: string): Promise<void> {
     output: {
       dir: 'src/commonjs',
       format: 'cjs',
-      intro: ({ name, isEntry }) => (isEntry && NODE_ENTRIES.has(name) ? `require('./${CHECK}.cjs');` : ''),
       dynamicImportInCjs: false,
       comments: { legal: true, annotation: false, jsdoc: false },
       postBanner: ({ moduleIds }) => licencesOf(moduleIds),
