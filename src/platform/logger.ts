@@ -3,6 +3,7 @@
  * `json` is the format of pino. `text` shows the same for people: time (UTC), level, node, message, and the fields as
  * key=value. Untrusted text cannot break a line or send control codes to a terminal.
  */
+import { type InspectColor, styleText } from 'node:util'
 import { pino } from 'pino'
 import type { Logger } from '../core/ports.ts'
 
@@ -24,7 +25,12 @@ export interface LoggerOptions {
  */
 const BACKLOG_BYTES_MAX = 1_048_576
 
-const LEVEL_COLOURS: Readonly<Record<string, string>> = { debug: '90', info: '36', warn: '33', error: '31' }
+const LEVEL_COLOURS: Readonly<Record<string, InspectColor>> = {
+  debug: 'gray',
+  info: 'cyan',
+  warn: 'yellow',
+  error: 'red',
+}
 
 interface LogLine {
   readonly level: string
@@ -67,11 +73,12 @@ function spellErrors(fields: Record<string, unknown>): Record<string, unknown> {
 }
 
 function formatLine({ level, time, node, msg, ...fields }: LogLine, colours: boolean): string {
-  const paint = (text: string, code: string): string => (colours ? `\u001b[${code}m${text}\u001b[0m` : text)
+  const paint = (text: string, colour: InspectColor): string =>
+    colours ? styleText(colour, text, { validateStream: false }) : text
   const when = time.replace('T', ' ')
-  const word = paint(level.toUpperCase().padEnd(5), LEVEL_COLOURS[level] ?? '0')
+  const word = paint(level.toUpperCase().padEnd(5), LEVEL_COLOURS[level] ?? 'reset')
   const facts = Object.entries(fields).map(([key, value]) => `${key}=${spell(value)}`)
-  const parts = [`${when} ${word}`, node, plain(msg ?? ''), paint(facts.join(' '), '90')]
+  const parts = [`${when} ${word}`, node, plain(msg ?? ''), paint(facts.join(' '), 'gray')]
   const stacks = level === 'error' ? Object.values(fields).map(stackOf).join('') : ''
   return `${parts.filter((part) => part !== undefined && part !== '').join('  ')}\n${stacks}`
 }

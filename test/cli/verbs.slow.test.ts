@@ -307,7 +307,7 @@ describe('status and members', () => {
   it('use colours on a terminal, but not with NO_COLOR', async () => {
     const members = async (env: Record<string, string>): Promise<string> =>
       (await run(['members', '--url', url], { env, terminal: true })).stdout
-    expect(await members({})).toContain('\u001b[32malive\u001b[0m')
+    expect(await members({})).toContain('\u001b[32malive\u001b[39m')
     expect(await members({ NO_COLOR: '1' })).not.toContain('\u001b')
     expect(await members({ TERM: 'dumb' })).not.toContain('\u001b')
   })
