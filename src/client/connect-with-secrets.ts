@@ -4,7 +4,7 @@ import { issueToken } from '../access/delegation.ts'
 import { type Access, readSecrets, type Secrets } from '../access/secret.ts'
 import { HearsayError } from '../core/errors.ts'
 import { CLUSTER_DEFAULT } from '../core/model/cluster-name.ts'
-import { systemTimers } from '../platform/clock.ts'
+import { systemRng, systemTimers } from '../platform/clock.ts'
 import { isRegularFile, readTextFileSync } from '../platform/text-file.ts'
 import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
@@ -17,7 +17,7 @@ export function connectWith(access: Access): Connect {
   return (urls, options = {}) => {
     const needsToken = access.secrets().all.length > 0 && toUrls(urls).some((url) => url.startsWith('wss:'))
     const token = options.token ?? (needsToken ? () => operatorToken(access.secrets(), options.cluster) : undefined)
-    return connectOver({ transport, afterTurn: systemTimers.afterTurn })(urls, { ...options, token })
+    return connectOver({ transport, afterTurn: systemTimers.afterTurn, rng: systemRng })(urls, { ...options, token })
   }
 }
 

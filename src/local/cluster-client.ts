@@ -6,7 +6,7 @@ import { reloadingAccess } from '../client/connect-with-secrets.ts'
 import { CLIENT_LINK } from '../client/connection/connection.ts'
 import { invalidArgument } from '../core/errors.ts'
 import type { Link, LinkEvents, Transport } from '../core/ports.ts'
-import { systemClock, systemTimers } from '../platform/clock.ts'
+import { systemClock, systemRng, systemTimers } from '../platform/clock.ts'
 import { readTextFileSync } from '../platform/text-file.ts'
 import { createWsTransport } from '../transport/ws-transport.ts'
 import type { Place, ServeOptions } from './place.ts'
@@ -34,7 +34,7 @@ export function connectToNodes<V>(
   }
   const urls = places.map(({ url }) => url)
   // These timers also run under the fake ones of a test, as the nodes do.
-  return connectOver({ transport, timers: systemTimers, clock: systemClock })(urls, others)
+  return connectOver({ transport, timers: systemTimers, clock: systemClock, rng: systemRng })(urls, others)
 }
 
 function accessOf({ secret, secretFile }: ServeOptions): Access | undefined {

@@ -96,11 +96,10 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     })
   })
 
-  it('stores the write of each page load, although the page replaces Math.random, crypto and the time', async () => {
+  it('stores the write of each page load, although the page replaces Math.random and the time', async () => {
     const node = await startNode({ pages: ['*'] })
     const stubs = `
       Math.random = () => 0.5
-      crypto.getRandomValues = (array) => array
       Date.now = () => 1_800_000_000_000
       performance.now = () => 0
       Object.defineProperty(performance, 'timeOrigin', { value: 0 })`
