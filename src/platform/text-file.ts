@@ -7,7 +7,7 @@ import { closeSync, constants, createReadStream, openSync, statSync } from 'node
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import { isNamedPipe, readNow } from './named-pipe.ts'
-import { textOf } from './text-input.ts'
+import { isWideText, textOf, WIDE_TEXT } from './text-input.ts'
 
 /** Reading a small file takes about 0.1 ms. */
 const POLL_MS = 2_000
@@ -54,7 +54,9 @@ export function readTextFileSync(path: string, option: string): string {
 
 function smallText(bytes: Uint8Array, path: string, option: string): string {
   if (bytes.length > BYTES_MAX) throw unreadable(path, option, new Error(`more than ${BYTES_MAX} bytes`))
-  return textOf(bytes)
+  const text = textOf(bytes)
+  if (isWideText(text)) throw unreadable(path, option, new Error(`it ${WIDE_TEXT}`))
+  return text
 }
 
 function unreadable(path: string, option: string, error: Error & { code?: string }): HearsayError {
