@@ -73,7 +73,7 @@ export class ServedNode extends Subprocess {
 export const BASE64: Codec<string> = {
   name: 'base64',
   encode: (text) => Buffer.from(text, 'base64'),
-  decode: (bytes) => Buffer.from(bytes).toString('base64'),
+  decode: (bytes) => bytes.toBase64(),
 }
 
 /** Returns all keys and values that a store shows. */

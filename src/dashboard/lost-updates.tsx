@@ -2,7 +2,6 @@
 
 import type { JSX } from 'preact'
 import { useContext } from 'preact/hooks'
-import { fromBase64 } from '../client/connection/remote-leases.ts'
 import type { ConflictReport } from '../core/protocol/report.ts'
 import { lostUpdatesOf } from '../diagnosis/lost-updates.ts'
 import type { TimelineEvent } from '../diagnosis/timeline.ts'
@@ -113,5 +112,5 @@ function Side({ side }: { readonly side: ConflictReport['lost'] }): JSX.Element 
 
 function Value({ side: { kind, size, value } }: { readonly side: ConflictReport['lost'] }): JSX.Element {
   if (kind === 'tombstone') return <em>deleted</em>
-  return <SafeText text={value === undefined ? `${size} bytes` : preview(fromBase64(value))} />
+  return <SafeText text={value === undefined ? `${size} bytes` : preview(Uint8Array.fromBase64(value))} />
 }

@@ -5,7 +5,6 @@
  * if it is the more recent one.
  */
 
-import { fromBase64 } from '../client/connection/remote-leases.ts'
 import { compareVersions, type Version } from '../core/model/entry.ts'
 import type { ConflictReport } from '../core/protocol/report.ts'
 import type { ConnectedNode } from './connected-node.ts'
@@ -52,7 +51,7 @@ export class LateArrivals {
     // That value has lost to an earlier write, which the device has then replaced.
     if (isProbable === true && isOurs(kept) && lost.kind === 'live') return
     const other = isOurs(kept) ? lost : kept
-    const theirs = other.value === undefined ? undefined : fromBase64(other.value)
+    const theirs = other.value === undefined ? undefined : Uint8Array.fromBase64(other.value)
     // Nodes of earlier releases do not report the expiry. A value that is restored without it might never expire.
     const { writtenMs, expiresAt } = lost
     const isLater = writtenMs > arrival.madeMs && theirs !== undefined && expiresAt !== undefined

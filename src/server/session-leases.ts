@@ -201,14 +201,10 @@ function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: numbe
     }
   if (kind === 'leader') return { number, kind, holder: event.holder ?? '', token: event.token ?? 0 }
   if (kind === 'lost') return { number, kind }
-  if (kind === 'saved') return { number, kind, state: toBase64(event.value) }
+  if (kind === 'saved') return { number, kind, state: event.value?.toBase64() }
   const leftMs = Math.max(0, Math.floor(event.deadlineMs - nowMs))
   if (kind === 'renewed') return { number, kind, leftMs }
-  const state = toBase64(event.state)
+  const state = event.state?.toBase64()
   if (kind === 'resumed') return { number, kind: 'renewed', leftMs, isResumed: true, state }
   return { number, kind, leftMs, token: event.token, state, attempt: event.attempt }
-}
-
-function toBase64(value: Uint8Array | undefined): string | undefined {
-  return value && Buffer.from(value).toString('base64')
 }

@@ -133,7 +133,5 @@ function isSame(a: unknown, b: unknown): boolean {
 }
 
 function show(record: LogRecord): string {
-  return JSON.stringify(record, (_key, value: unknown) =>
-    value instanceof Uint8Array ? Buffer.from(value).toString('hex') : value,
-  )
+  return JSON.stringify(record, (_key, value: unknown) => (value instanceof Uint8Array ? value.toHex() : value))
 }

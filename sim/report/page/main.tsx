@@ -68,7 +68,7 @@ function Folded({ title, isOpen, children }: FoldedProps): JSX.Element {
 }
 
 async function start(page: HTMLElement, packed: string): Promise<void> {
-  const bytes = Uint8Array.from(atob(packed), (letter) => letter.charCodeAt(0))
+  const bytes = Uint8Array.fromBase64(packed)
   const inflated = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'))
   const run: Recording = await new Response(inflated).json()
   const board = new Board(run)

@@ -17,7 +17,7 @@ export function exactCopy(codec: CodecName, stored: Uint8Array, json: string): s
   // Without a copy, 0.7.0 imports these numbers in two bytes, and all other versions in one.
   const isAmbiguous = codec === 'msgpack' && oneByteForm(json) !== undefined
   const needsCopy = isAmbiguous || Buffer.compare(imported, stored) !== 0
-  return needsCopy ? `"${Buffer.from(stored).toString('base64')}"` : undefined
+  return needsCopy ? `"${stored.toBase64()}"` : undefined
 }
 
 /**

@@ -288,7 +288,7 @@ class RemoteLease implements LeaseHandle {
 function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
   const { kind, token, leftMs, state, holder, isKept, isTaken, reason, code, message } = report
   const deadlineMs = sentMs + leftMs
-  const value = state === undefined ? undefined : fromBase64(state)
+  const value = state === undefined ? undefined : Uint8Array.fromBase64(state)
   switch (kind) {
     case 'error':
       throw new HearsayError(code, message)
@@ -305,8 +305,4 @@ function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
     case 'lost':
       return { kind }
   }
-}
-
-export function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (char) => char.charCodeAt(0))
 }

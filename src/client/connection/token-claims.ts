@@ -10,9 +10,9 @@ interface TokenClaims {
 /** Returns no claims if the token cannot be read. */
 export function readClaims(token: string | undefined): TokenClaims {
   try {
+    // Nodes accept both alphabets.
     const base64 = token?.split('.')[1]?.replaceAll('-', '+').replaceAll('_', '/') ?? ''
-    const bytes = Uint8Array.from(atob(base64), (unit) => unit.charCodeAt(0))
-    return JSON.parse(new TextDecoder().decode(bytes)) ?? {}
+    return JSON.parse(new TextDecoder().decode(Uint8Array.fromBase64(base64))) ?? {}
   } catch {
     return {}
   }

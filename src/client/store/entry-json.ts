@@ -15,7 +15,7 @@ export function jsonLine(stored: Uint8Array): string | undefined {
 
 /** `"value":…`, or `"base64":"…"` for bytes without a JSON form: part of a JSON object. */
 export function valueMember(stored: Uint8Array, json: string | undefined): string {
-  return json === undefined ? `"base64":"${Buffer.from(stored).toString('base64')}"` : `"value":${json}`
+  return json === undefined ? `"base64":"${stored.toBase64()}"` : `"value":${json}`
 }
 
 /** `,"expiresAt":…` in Unix ms, or nothing for what never expires: part of a JSON object. */

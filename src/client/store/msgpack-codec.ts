@@ -51,7 +51,7 @@ addExtension({
   Class: ExtendedBigint,
   type: BIGINT_TYPE,
   pack: ({ value }: ExtendedBigint) => new Uint8Array(new BigInt64Array([value]).buffer).reverse(),
-  unpack: (data: Uint8Array) => BigInt.asIntN(data.length * 8, BigInt(`0x${Array.from(data, hexOf).join('')}`)),
+  unpack: (data: Uint8Array) => BigInt.asIntN(data.length * 8, BigInt(`0x${data.toHex()}`)),
 })
 
 /** Bytes in the standard format. msgpackr recognizes byte arrays by their class, which fails under jsdom. */
@@ -125,10 +125,6 @@ function toPackable(value: unknown): unknown {
   const fields = Object.entries(value)
   if (ArrayBuffer.isView(value) || (fields.length === 0 && kindOf(value) !== 'Object')) throw refusal(kindOf(value))
   return Object.fromEntries(fields.map(([name, field]) => [checkName(name), toPackable(field)]))
-}
-
-function hexOf(byte: number): string {
-  return byte.toString(16).padStart(2, '0')
 }
 
 function checkText(text: string): string {

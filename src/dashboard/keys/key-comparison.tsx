@@ -2,7 +2,6 @@
 
 import type { JSX } from 'preact'
 import { useContext, useState } from 'preact/hooks'
-import { fromBase64 } from '../../client/connection/remote-leases.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
@@ -61,5 +60,7 @@ export function KeyComparison({
 
 function shown(entry: EntryAnswer | null | undefined): string {
   if (!entry) return 'no value'
-  return entry.base64 === undefined ? previewText(JSON.stringify(entry.value)) : preview(fromBase64(entry.base64))
+  return entry.base64 === undefined
+    ? previewText(JSON.stringify(entry.value))
+    : preview(Uint8Array.fromBase64(entry.base64))
 }

@@ -126,7 +126,7 @@ function sideOf({ kind, origin, time, value, expiresAt }: Entry, size: number): 
     time,
     writtenMs: unixMsFromHlc(time),
     size,
-    value: kept ? btoa(String.fromCharCode(...value)) : undefined,
+    value: kept ? value.toBase64() : undefined,
     expiresAt: expiresAt ?? null,
   }
 }

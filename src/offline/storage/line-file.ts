@@ -151,6 +151,6 @@ function parse<Line>(bytes: Buffer): Line | undefined {
   const json = text.slice(at + 1)
   if (json === '' || crc32(json).toString(16) !== text.slice(0, at)) return undefined
   return JSON.parse(json, (_name, value) =>
-    typeof value?.base64 === 'string' ? new Uint8Array(Buffer.from(value.base64, 'base64')) : value,
+    typeof value?.base64 === 'string' ? Uint8Array.fromBase64(value.base64) : value,
   )
 }
