@@ -1,6 +1,6 @@
 /**
  * Nodes catch up over a narrow link while writes continue. `catchUp` measures that for a full cache, and `catchUpMixed`
- * checks it between this version and each release, in both directions. Both print a Markdown table, and need Linux.
+ * checks it between this version and the latest release, in both directions. Both print a Markdown table, and need Linux.
  */
 
 import { availableParallelism } from 'node:os'
@@ -10,12 +10,12 @@ import type { Scope } from '../support/scope.ts'
 import type { PeakMemory } from './catch-up/linked-node.ts'
 import { PAGE_PREFIX } from './catch-up/steady-load.ts'
 import { copyMsOf, LINK_BYTES_PER_SECOND, type Outcome, runTrial, type Trial } from './catch-up/trial.ts'
-import { type Build, CURRENT, releasesWith, unpackRelease } from './release.ts'
+import { type Build, CURRENT, LATEST_RELEASE, unpackRelease } from './release.ts'
 
 const MIB = 2 ** 20
 const LIMIT_BYTES = 24 * MIB
 const WRITE_SHARES = [0.1, 0.5, 0.8] as const
-/** Releases do not catch up under heavy writes, so they get a light load. */
+/** These trials check the result and not the speed, so a light load keeps them short. */
 const MIXED_LOAD = { flags: [], isCache: false, dataBytes: 6 * MIB, writeShare: 0.2 } as const
 /** A trial needs up to one core. With less, the processor would limit it instead of its link. */
 const LANES = Math.max(1, Math.min(3, availableParallelism() - 1))
@@ -45,19 +45,10 @@ export async function catchUp(say: Say): Promise<void> {
   ])
 }
 
-/** `release`: the commit of a release, to run only this one. */
-export async function catchUpMixed(say: Say, scope: Scope, { release }: { readonly release?: string }): Promise<void> {
-  const releases = releasesWith('merged values')
-  const chosen = releases.filter(({ commit }) => release === undefined || commit === release)
-  if (chosen.length === 0) throw new Error(`the releases are ${releases.map(({ commit }) => commit).join(', ')}`)
-  const rows: Row[] = []
-  for (const one of chosen) {
-    const released = await unpackRelease(one)
-    scope.defer(released.remove)
-    rows.push(...mixedRows(CURRENT, released), ...mixedRows(released, CURRENT))
-    if (one.features.includes('memory limit'))
-      rows.push(...cacheRows(CURRENT, released), ...cacheRows(released, CURRENT))
-  }
+export async function catchUpMixed(say: Say, scope: Scope): Promise<void> {
+  const released = await unpackRelease(LATEST_RELEASE)
+  scope.defer(released.remove)
+  const rows = [mixedRows, cacheRows].flatMap((rowsOf) => [...rowsOf(CURRENT, released), ...rowsOf(released, CURRENT)])
   const head = ['sender', 'receiver', 'node', 'caught up after', 'pulls', 'reconciliations']
   await printTrials(say, head, rows, ({ tookMs, receiverCounters }, { arrival }) => {
     const { pullsCommitted = 0, deepPullsCommitted = 0 } = receiverCounters

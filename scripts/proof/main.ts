@@ -28,7 +28,7 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     run: catchUp,
   },
   'catch-up-mixed': {
-    about: 'nodes of releases catch up with this version under writes, and the reverse',
+    about: 'nodes of the latest release catch up with this version under writes, and the reverse',
     run: catchUpMixed,
   },
   death: { about: 'detection of a killed node and of a paused node, five nodes', run: death },
@@ -45,10 +45,13 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     run: pages,
   },
   upgrade: {
-    about: 'three nodes of each release become nodes of this version under load, one after the other',
+    about: 'three nodes of the latest release are upgraded and downgraded again under load, one after the other',
     run: upgrade,
   },
-  secrets: { about: 'three nodes of the first release get a secret, and then another one, under writes', run: secrets },
+  secrets: {
+    about: 'three nodes of the latest release get a secret, and then another one, under writes',
+    run: secrets,
+  },
 }
 
 const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(14)} ${about}`)
@@ -63,7 +66,6 @@ const argv = yargs(hideBin(process.argv))
   .option('seed', { type: 'number', describe: 'memory, month: repeats the faults of an earlier run' })
   .option('shape', { choices: Object.keys(SHAPES), describe: 'month: the kind of cluster (default: servers)' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })
-  .option('release', { type: 'string', describe: 'upgrade, catch-up-mixed: the commit of one release, instead of all' })
   .strictOptions()
   .parseSync()
 

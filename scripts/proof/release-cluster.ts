@@ -1,9 +1,9 @@
-/** A cluster of a release under the load of two clients: one of the release, and one of this version. */
+/** A cluster of the latest release under the load of two clients: one of the release, and one of this version. */
 
 import { connect, string } from '../../src/client/index.ts'
 import type { Scope } from '../support/scope.ts'
 import { FollowedLoad } from './followed-load.ts'
-import { type Build, type Release, unpackRelease } from './release.ts'
+import { type Build, LATEST_RELEASE, unpackRelease } from './release.ts'
 import { ServedCluster } from './served-cluster.ts'
 
 interface ReleaseCluster {
@@ -23,10 +23,9 @@ interface ReleaseClusterOptions {
 
 export async function startReleaseCluster(
   scope: Scope,
-  release: Release,
   { secret, flagsOf, pauseMs }: ReleaseClusterOptions,
 ): Promise<ReleaseCluster> {
-  const released = await unpackRelease(release)
+  const released = await unpackRelease(LATEST_RELEASE)
   scope.defer(released.remove)
   const cluster = await ServedCluster.start(scope, { main: released.main }, (at) => ({ flags: flagsOf?.(at) ?? [] }))
   const old = released.connect(cluster.urls, { codec: string })

@@ -1,5 +1,5 @@
 /**
- * Gives a cluster of the first release its first secret, and then another one, while clients write, read and watch. Its nodes
+ * Gives a cluster of the latest release its first secret, and then another one, while clients write, read and watch. Its nodes
  * become nodes of this version and get the secret file, one after the other. All further steps change that file only.
  */
 
@@ -11,7 +11,6 @@ import type { Client } from '../../src/client/index.ts'
 import type { Say } from '../support/part.ts'
 import type { Scope } from '../support/scope.ts'
 import { until } from '../support/until.ts'
-import { FIRST_RELEASE } from './release.ts'
 import { startReleaseCluster } from './release-cluster.ts'
 
 /** A node has read its changed file by then. */
@@ -20,21 +19,14 @@ const READ_MS = 30_000
 export async function secrets(say: Say, scope: Scope, { seconds = 50 }: { seconds?: number }): Promise<void> {
   const [first, second] = [drawSecret(), drawSecret()]
   const secret = `${first} ${second} none`
-  const { cluster, loads, closeOldClient } = await startReleaseCluster(scope, FIRST_RELEASE, { secret })
+  const { cluster, loads, closeOldClient } = await startReleaseCluster(scope, { secret })
   const files = cluster.urls.map((_, at) => join(cluster.folder, `secret-${at + 1}`))
-  const pauseMs = (1_000 * seconds) / (2 * files.length + 1)
-  for (const at of files.keys()) {
-    await sleep(pauseMs)
-    await cluster.restart(at)
-  }
-  // A node of the release may close before it reads the last writes of a client. If no node can tell whether it applied
-  // them, these calls fail. The ledger judges their outcome.
-  const lost = loads.map(({ unknown }) => unknown)
+  const pauseMs = (1_000 * seconds) / (files.length + 1)
   const end = async (at: 0 | 1, client: string): Promise<void> => {
     await loads[at].stop()
     say(`client of ${client}:`)
     await loads[at].judge((line) => say(`  ${line}`))
-    const failed = loads[at].failed - (lost[at] ?? 0)
+    const { failed } = loads[at]
     if (failed > 0) throw new Error(`${failed} calls failed`)
   }
   for (const [at, file] of files.entries()) {

@@ -1,5 +1,5 @@
 /**
- * `npm run release:keep -- [CLONE]`: saves the code, the types, the command surface and simulator plans of a built clone
+ * `npm run release:keep -- [CLONE]`: saves the code, the surface and simulator plans of a built clone
  * in a new folder of `test/release`. Tests then run that release without the history of git.
  */
 
@@ -15,7 +15,7 @@ import { refuse, say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
 import { commandOf, surfaceOf } from '../surface/command-surface.ts'
 import { guardedEntries, readManifest } from '../surface/package-entries.ts'
-import { exportsByEntry, type PublicTypes, readPublicTypes } from '../surface/public-types.ts'
+import { exportsByEntry, readPublicTypes } from '../surface/public-types.ts'
 import { samplePlans } from './sample-plans.ts'
 
 /** The modules of the archive, by their names in it. */
@@ -48,7 +48,6 @@ const plans = await samplePlans(clone)
 
 mkdirSync(folder)
 await writeArchive(join(folder, 'package.tar.gz'))
-writeFileSync(join(folder, 'api.ts'), apiText(types))
 writeFileSync(join(folder, 'surface.json'), JSON.stringify(surface, null, 2))
 writeFileSync(join(folder, 'plans.jsonl'), plans.map((plan) => `${JSON.stringify(plan)}\n`).join(''))
 execFileSync('npx', ['biome', 'check', '--write', folder], { stdio: 'inherit' })
@@ -83,27 +82,4 @@ async function writeArchive(file: string): Promise<void> {
   const released = { name: manifest.name, version: `${manifest.version}+${commit}`, type: 'module' }
   writeFileSync(join(staging, 'package/package.json'), JSON.stringify(released))
   execFileSync('tar', [...REPRODUCIBLE, '-czf', file, '-C', staging, 'package'])
-}
-
-/** One module with all declarations, and with a namespace for each entry of the package. */
-function apiText({ exports, text }: PublicTypes): string {
-  const namespaces = new Map<string, string[]>()
-  for (const { entry, name, declaredAs, kind } of exports) {
-    const namespace = namespaceOf(entry.specifier)
-    const renamed = declaredAs === name ? name : `${declaredAs} as ${name}`
-    namespaces.set(namespace, [...(namespaces.get(namespace) ?? []), kind === 'type' ? `type ${renamed}` : renamed])
-  }
-  const parts = [
-    `/** The public types of commit ${commit}, from \`npm run release:keep\`. \`types.test.ts\` compares them with the current ones. */`,
-    text.replace('  readonly code: ErrorCode\n', '  // A later version may add codes.\n  readonly code: string\n'),
-    ...[...namespaces].map(([namespace, names]) => `declare namespace ${namespace} { export { ${names.join()} } }`),
-    `export type { ${[...namespaces.keys()].join()} }`,
-  ]
-  return parts.join('\n\n')
-}
-
-/** `hearsay/rate-limit` becomes `rateLimitEntry`. The suffix separates it from exports such as `offline`. */
-function namespaceOf(specifier: string): string {
-  const [, name = 'node'] = specifier.split('/')
-  return `${name.replace(/[-.](\w)/g, (_, letter: string) => letter.toUpperCase())}Entry`
 }

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { RELEASES, unpackRelease } from '../proof/release.ts'
+import { LATEST_RELEASE, unpackRelease } from '../proof/release.ts'
 import { refuse, runPart, say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
 import { type Judgement, playRound } from './round.ts'
@@ -16,22 +16,13 @@ const STORIES_MAX = 5
 
 const argv = yargs(hideBin(process.argv))
   .scriptName('npm run reverts --')
-  .usage('$0 [options]\n\nA build is the folder of a built checkout, or the name of a release, such as 0.7.0.')
+  .usage(`$0 [options]\n\nA build is the folder of a built checkout, or ${LATEST_RELEASE.name} for the latest release.`)
   .option('keys', { type: 'number', default: 10_000, describe: 'play rounds until this many keys were reverted' })
   .option('round-keys', { type: 'number', default: 2_000, describe: 'number of keys in each round' })
   .option('seed', { type: 'number', default: 1, describe: 'seed of the first round' })
   .option('build', { type: 'string', default: '.', describe: 'the build of the node and the command' })
   .option('node', { type: 'string', describe: 'another build for the node' })
-  .option('older', {
-    type: 'string',
-    describe: 'a build whose command makes every second revert, without being judged',
-  })
   .option('against', { type: 'string', describe: 'play each round with this build too, and compare the skipped keys' })
-  .option('lapses', {
-    type: 'boolean',
-    default: true,
-    describe: 'touches let keys expire; nodes up to 0.7.0 hide that',
-  })
   .strict()
   .parseSync()
 
@@ -61,12 +52,11 @@ class Tally {
 }
 
 async function programOf(build: string, scope: Scope): Promise<string> {
-  const release = RELEASES.find(({ name }) => name === build)
-  if (release === undefined) {
+  if (build !== LATEST_RELEASE.name) {
     const main = resolve(build, 'dist/src/program/main.js')
-    return existsSync(main) ? main : refuse(`${build} is neither a release nor a built checkout`)
+    return existsSync(main) ? main : refuse(`${build} is neither the latest release nor a built checkout`)
   }
-  const { main, remove } = await unpackRelease(release)
+  const { main, remove } = await unpackRelease(LATEST_RELEASE)
   scope.defer(remove)
   return main
 }
@@ -87,15 +77,14 @@ async function compare(): Promise<number> {
   await using scope = new Scope()
   const command = await programOf(argv.build, scope)
   const node = argv.node === undefined ? command : await programOf(argv.node, scope)
-  const older = argv.older === undefined ? undefined : await programOf(argv.older, scope)
   const against = argv.against === undefined ? undefined : await programOf(argv.against, scope)
   const tally = new Tally()
   const otherTally = new Tally()
   const lost = new Tally()
   let seed = argv.seed
   for (; tally.reverted < argv.keys; seed++) {
-    const round = { seed, keys: argv.roundKeys, hasLapses: argv.lapses }
-    const judgements = await playRound({ ...round, node, command, older })
+    const round = { seed, keys: argv.roundKeys }
+    const judgements = await playRound({ ...round, node, command })
     const wrong = judgements.filter(({ kind }) => kind === 'wrong')
     for (const { key, step, words } of wrong.slice(0, Math.max(0, STORIES_MAX - tally.wrong)))
       say(`seed ${seed}, step ${step}: ${key} is wrong: ${words}`)

@@ -38,13 +38,11 @@ export class RandomChanges {
   readonly #key: string
   readonly #model: KeyModel
   readonly #theme: Theme
-  readonly #hasLapses: boolean
 
-  constructor(key: string, model: KeyModel, rng: Rng, hasLapses: boolean) {
+  constructor(key: string, model: KeyModel, rng: Rng) {
     this.#key = key
     this.#model = model
     this.#theme = anyOf(rng, THEMES)
-    this.#hasLapses = hasLapses
   }
 
   /** Draws the same numbers whatever the key holds, so that a seed gives every build the same changes. */
@@ -77,7 +75,7 @@ export class RandomChanges {
       events.push({ ...write, state: touched ? { value, expiry: 'never' } : NOTHING, hadShortTtl: true })
     } else if (kind === 'touch') {
       if (await client.touch(key, { ttl: TTL_MS[expiry] ?? null })) events.push({ kind: 'touch', expiry })
-    } else if (kind === 'lapse' && this.#hasLapses && this.#model.showsLapse) {
+    } else if (kind === 'lapse' && this.#model.showsLapse) {
       await client.touch(key, { ttl: 1 })
       events.push({ kind: 'lapse' })
     }

@@ -29,10 +29,8 @@ export interface RoundOptions {
   /** The programs of the node and of the command. */
   readonly node: string
   readonly command: string
-  /** Another command, which makes every second revert. Those are not judged. */
-  readonly older?: string | undefined
-  /** Whether touches let keys expire. */
-  readonly hasLapses: boolean
+  /** The command of an earlier release, which writes every second revert into the history. Those are not judged. */
+  readonly older?: string
 }
 
 /** What one revert has done to one key. There is none if the key had nothing to undo, and was left alone. */
@@ -88,7 +86,7 @@ class Round {
     this.#subjects = Array.from({ length: options.keys }, (_, index) => {
       const key = PREFIX + index
       const model = new KeyModel()
-      return { key, model, changes: new RandomChanges(key, model, this.#rng, options.hasLapses) }
+      return { key, model, changes: new RandomChanges(key, model, this.#rng) }
     })
   }
 

@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { RELEASES } from '../../scripts/proof/release.ts'
+import { LATEST_RELEASE } from '../../scripts/proof/release.ts'
 import { faketimeVariables, writeClockOffset } from '../../scripts/support/faketime.ts'
 import { freePorts } from '../../scripts/support/free-ports.ts'
 import type { Subprocess } from '../../scripts/support/subprocess.ts'
@@ -21,7 +21,7 @@ const RIGHT = 'r'.repeat(40)
 const WRONG = 'w'.repeat(40)
 const JOIN_TIMEOUT_MS = 2_000
 
-const released = useRelease(RELEASES.find(({ name }) => name === '0.7.0') ?? expect.unreachable())
+const released = useRelease(LATEST_RELEASE)
 
 interface Start {
   readonly secret?: string
@@ -86,7 +86,7 @@ describe.each(['ws', 'wss'])('over %s://', (scheme) => {
     expect(await priceAt(await start(0, { secret: RIGHT }))).toBe(3)
   })
 
-  it('an upgraded node waits with a wrong secret, and 0.7.0 opens its folder after it has served', async () => {
+  it('an upgraded node waits with a wrong secret, and the latest release opens its folder after it has served', async () => {
     const { main } = released()
     const { start } = await securedCluster(scheme, 2, main)
     expect(await stateWhenRefused(await start(1, { secret: WRONG }))).toBe('joining')

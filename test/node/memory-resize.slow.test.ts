@@ -1,8 +1,8 @@
-/** A node follows the size of its container, and respects `memory.high` without refusing the data of 0.4.0. */
+/** A node follows the size of its container, and respects `memory.high` without refusing the data that it already has. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { RELEASES } from '../../scripts/proof/release.ts'
+import { LATEST_RELEASE, releaseNamed } from '../../scripts/proof/release.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import { CgroupLimits } from '../../src/platform/cgroup-limits.ts'
 import { memoryBounds } from '../../src/platform/memory.ts'
@@ -51,29 +51,32 @@ it.runIf(process.platform === 'linux')('a node in a container warns about a data
   expect(warnings).toContainEqual(expect.stringContaining('tmpfs'))
 })
 
-describe.each(RELEASES.filter(({ commit }) => commit === 'abd0a28e'))('a store of $commit', (release) => {
+describe.each([
+  // The last release that ignores `memory.high`.
+  { release: releaseNamed('0.4.0'), hasFolder: true },
+  { release: LATEST_RELEASE, hasFolder: true },
+  { release: LATEST_RELEASE, hasFolder: false },
+])('a store of $release.name, with a data folder: $hasFolder', ({ release, hasFolder }) => {
   const released = useRelease(release)
   const PAGES = 56
 
-  it.each([
-    { hasFolder: true, evictPrefixes: [] },
-    { hasFolder: true, evictPrefixes: ['pages/'] },
-    { hasFolder: false, evictPrefixes: [] },
-    { hasFolder: false, evictPrefixes: ['pages/'] },
-  ])('with twice the data that memory.high allows still accepts writes: %j', async ({ hasFolder, evictPrefixes }) => {
-    const options = { ...QUIET, name: 'a', evictPrefixes, ...(hasFolder ? { dataDir: scratchFolder() } : {}) }
-    const old = await released().createNode(options)
-    atEnd(() => old.close())
-    for (let page = 0; page < PAGES; page++) await old.put(`pages/${page}`, 'x'.repeat(1_000_000))
-    if (hasFolder) await old.close()
-    imitateContainer({ max: 1_024, high: 160 })
-    const upgraded = await startNode(hasFolder ? options : { ...options, name: 'b', seeds: [old.url] })
-    await old.close()
-    await upgraded.put('new', 'x'.repeat(100_000))
-    expect(await upgraded.count()).toBe(PAGES + 1)
-    if (hasFolder) return
-    const next = await startNode({ ...options, name: 'c', seeds: [upgraded.url] })
-    await next.put('next', 'x'.repeat(100_000))
-    expect(await next.count()).toBe(PAGES + 2)
-  })
+  it.each([{ evictPrefixes: [] }, { evictPrefixes: ['pages/'] }])(
+    'with twice the data that memory.high allows still accepts writes: %j',
+    async ({ evictPrefixes }) => {
+      const options = { ...QUIET, name: 'a', evictPrefixes, ...(hasFolder ? { dataDir: scratchFolder() } : {}) }
+      const old = await released().createNode(options)
+      atEnd(() => old.close())
+      for (let page = 0; page < PAGES; page++) await old.put(`pages/${page}`, 'x'.repeat(1_000_000))
+      if (hasFolder) await old.close()
+      imitateContainer({ max: 1_024, high: 160 })
+      const upgraded = await startNode(hasFolder ? options : { ...options, name: 'b', seeds: [old.url] })
+      await old.close()
+      await upgraded.put('new', 'x'.repeat(100_000))
+      expect(await upgraded.count()).toBe(PAGES + 1)
+      if (hasFolder) return
+      const next = await startNode({ ...options, name: 'c', seeds: [upgraded.url] })
+      await next.put('next', 'x'.repeat(100_000))
+      expect(await next.count()).toBe(PAGES + 2)
+    },
+  )
 })

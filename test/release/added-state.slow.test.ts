@@ -9,7 +9,7 @@ import { spawnProgram, urlOf } from '../support/programs.ts'
 import { OWNER, recordsIn } from './logged-records.ts'
 import { useRelease } from './unpacked-release.ts'
 
-describe.each(releasesWith('history'))('the history of $commit', (release) => {
+describe.each(releasesWith('history'))('the history of $name', (release) => {
   const released = useRelease(release)
 
   it('can undo a change after the upgrade', async () => {
@@ -26,7 +26,7 @@ describe.each(releasesWith('history'))('the history of $commit', (release) => {
   })
 })
 
-describe.each(releasesWith('early revocations'))('the log of a new node of $commit', (release) => {
+describe.each(releasesWith('early revocations'))('the log of a new node of $name', (release) => {
   const released = useRelease(release)
 
   it('has the revocations that arrived ahead of its catch-up', async () => {
@@ -43,7 +43,7 @@ describe.each(releasesWith('early revocations'))('the log of a new node of $comm
   })
 })
 
-describe.each(releasesWith('missed members'))('a node of $commit that has forgotten half of its cluster', (release) => {
+describe.each(releasesWith('missed members'))('a node of $name that has forgotten half of its cluster', (release) => {
   const released = useRelease(release)
 
   it('does not claim to be fresh after the upgrade', async () => {

@@ -1,7 +1,7 @@
-/** A device keeps its data and its unsent changes when its program is upgraded, whichever version its node has. */
+/** A device of any release delivers its unsent changes to a current node, whether or not its program is upgraded first. */
 
 import { describe, expect, it } from 'vitest'
-import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
+import { type Build, CURRENT, LATEST_RELEASE, releasesWith } from '../../scripts/proof/release.ts'
 import type { Conflict, OfflineMirror } from '../../src/offline/index.ts'
 import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
 import { QUIET } from '../support/nodes.ts'
@@ -12,7 +12,9 @@ const DAY_MS = 86_400_000
 const SYNCED = { kept: 1, replaced: 1, deleted: 1 }
 const CHANGED = { kept: 1, replaced: 2, added: 'Grüße', expiring: 3 }
 
-describe.each(releasesWith('devices'))('a device store of $commit', (release) => {
+type Versions = Readonly<Record<'device' | 'node', 'current' | 'released'>>
+
+describe.each(releasesWith('devices'))('a device store of $name', (release) => {
   const released = useRelease(release)
 
   /** Leaves the store of a released program that has synced with a released node, and then has worked offline. */
@@ -41,11 +43,13 @@ describe.each(releasesWith('devices'))('a device store of $commit', (release) =>
   })
 
   describeTogether('with a connection', () => {
-    it.each([
+    const pairs: readonly Versions[] = [
       { device: 'current', node: 'current' },
-      { device: 'current', node: 'released' },
       { device: 'released', node: 'current' },
-    ] as const)('sends its changes from a $device program to a $node node', async (versions) => {
+      ...(release === LATEST_RELEASE ? [{ device: 'current', node: 'released' } as const] : []),
+    ]
+
+    it.each(pairs)('sends its changes from a $device program to a $node node', async (versions) => {
       const builds = { current: CURRENT, released: released() }
       const { folder, dataDir } = await storeWithUnsentChanges()
       const node = await startNode(builds[versions.node], dataDir)

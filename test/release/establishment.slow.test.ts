@@ -15,7 +15,7 @@ function isEstablishedBy(dataDir: string): boolean {
   return new ReplicaBench(OWNER.name, { replica: { hasSeeds: true }, log: records }).replica.run.isEstablished
 }
 
-describe.each(releasesWith('establishment'))('a node with a data folder of $commit', (release) => {
+describe.each(releasesWith('establishment'))('a node with a data folder of $name', (release) => {
   const released = useRelease(release)
 
   it('is not established if it has writes, but has never reached its seed', async () => {

@@ -143,7 +143,7 @@ function lostIn({ name, features }: Release, codec: string): Facts {
   return hasExactCopies || codec !== 'json' ? {} : { 'plain/2034320a': '3432', 'plain/7b0a7d': '7b207d' }
 }
 
-describe.each(RELEASES)('an export of $commit', (release) => {
+describe.each(RELEASES)('an export of $name', (release) => {
   const released = useRelease(release)
   const hasMerged = release.features.includes('merged values')
 

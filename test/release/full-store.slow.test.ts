@@ -1,65 +1,40 @@
-/** Programs of each release, and current ones, at a current node that has reached its memory limit. */
+/** Devices of each release, and a node of the latest one, lose nothing at a current node that has reached its memory limit. */
 
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
-import { type Build, CURRENT, RELEASES, releasesWith, releasesWithout } from '../../scripts/proof/release.ts'
+import { type Build, CURRENT, LATEST_RELEASE, releasesWith } from '../../scripts/proof/release.ts'
 import type { HearsayError } from '../../src/core/errors.ts'
-import { checkMemory } from '../../src/diagnosis/memory.ts'
 import { atEnd, scratchFolder } from '../support/cleanup.ts'
 import { FILLER, fill, SMALL } from '../support/full-store.ts'
-import { eventually, QUIET, startClient, startCluster, startNode } from '../support/nodes.ts'
+import { eventually, QUIET, startClient, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
-function connect(build: Build, urls: string | string[]) {
-  const client = build.connect(urls)
+function connect(build: Build, url: string) {
+  const client = build.connect(url)
   atEnd(() => client.close())
   return client
 }
 
-describe.each(releasesWithout('memory limit'))('$commit', (release) => {
-  const released = useRelease(release)
+const released = useRelease(LATEST_RELEASE)
 
-  it('has a client that gets a retryable refusal which names the memory, and stays at its node', async () => {
-    const urls = (await startCluster('ab', SMALL)).map(({ url }) => url)
-    const client = connect(released(), urls)
-    const { name } = await client.admin.status()
-    const message = expect.stringMatching(/^ERR_MEMORY_FULL: the memory limit of /)
-    expect(await fill(client)).toMatchObject({ code: 'ERR_OVERLOADED', message, retryable: true, maybeApplied: false })
-    expect(client.status).toBe('open')
-    expect((await client.admin.status()).name).toEqual(name)
-  })
-
-  it('has a node whose status lacks the memory, and which refuses only the report by prefix', async () => {
-    const node = await released().createNode({ ...QUIET, name: 'a' })
-    atEnd(() => node.close())
-    const { admin } = startClient(node.url)
-    await expect(admin.memoryByPrefix()).rejects.toThrow('older version')
-    expect(checkMemory([{ status: await admin.status(), members: [] }])).toEqual([])
-  })
-})
-
-describe.each(RELEASES)('an absent node of $commit', (release) => {
-  const released = useRelease(release)
-
-  it('catches up after the others have collected its missing deletes', async () => {
-    const present = await startNode({ ...SMALL, name: 'present', backlogBytesMax: 1, backlogKeepMs: 1_000 })
-    const options = { ...QUIET, name: 'old', dataDir: scratchFolder(), seeds: [present.url] }
-    const before = await released().createNode(options)
-    await present.put('kept', 1, { ack: 2 })
-    await present.put('deleted', 1, { ack: 2 })
-    await before.close()
-    const { admin } = startClient(present.url)
-    // The full store makes the node give up even the keys that the absent member knows.
-    await present.delete('deleted')
-    await present.put('expired', 1, { ttl: 1 })
-    await fill(present)
-    await eventually(async () => (await admin.status()).outOfSync?.includes('old'))
-    const after = await released().createNode(options)
-    atEnd(() => after.close())
-    await eventually(async () => (await after.count()) === (await present.count()))
-    expect(await after.getMany(['kept', 'deleted', 'expired'])).toEqual([1, undefined, undefined])
-    expect(await present.has('deleted')).toBe(false)
-  })
+it('an absent node of the latest release catches up after the others have collected its missing deletes', async () => {
+  const present = await startNode({ ...SMALL, name: 'present', backlogBytesMax: 1, backlogKeepMs: 1_000 })
+  const options = { ...QUIET, name: 'old', dataDir: scratchFolder(), seeds: [present.url] }
+  const before = await released().createNode(options)
+  await present.put('kept', 1, { ack: 2 })
+  await present.put('deleted', 1, { ack: 2 })
+  await before.close()
+  const { admin } = startClient(present.url)
+  // The full store makes the node give up even the keys that the absent member knows.
+  await present.delete('deleted')
+  await present.put('expired', 1, { ttl: 1 })
+  await fill(present)
+  await eventually(async () => (await admin.status()).outOfSync?.includes('old'))
+  const after = await released().createNode(options)
+  atEnd(() => after.close())
+  await eventually(async () => (await after.count()) === (await present.count()))
+  expect(await after.getMany(['kept', 'deleted', 'expired'])).toEqual([1, undefined, undefined])
+  expect(await present.has('deleted')).toBe(false)
 })
 
 function itLosesNoChange(build: () => Build): void {
@@ -98,4 +73,4 @@ function itLosesNoChange(build: () => Build): void {
 }
 
 describe('a current program', () => itLosesNoChange(() => CURRENT))
-describe.each(releasesWith('Yjs'))('a program of $commit', (release) => itLosesNoChange(useRelease(release)))
+describe.each(releasesWith('Yjs'))('a program of $name', (release) => itLosesNoChange(useRelease(release)))

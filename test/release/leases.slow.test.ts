@@ -1,7 +1,7 @@
-/** Leases between this version and the last release in which they ended with their connection. */
+/** Leases between this version and the latest release. */
 
 import { expect, it } from 'vitest'
-import { RELEASES } from '../../scripts/proof/release.ts'
+import { LATEST_RELEASE } from '../../scripts/proof/release.ts'
 import { atEnd } from '../support/cleanup.ts'
 import { eventually, QUIET, startClient, startNode, startVoter } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
@@ -10,7 +10,7 @@ const LEASE = { leaseMs: 60_000 } as const
 /** Succeeds only if the former holder has released its `LEASE`. */
 const BEFORE_ITS_END = { ...LEASE, timeout: 45_000 } as const
 
-const released = useRelease(RELEASES.find(({ commit }) => commit === '8d86411a') ?? expect.unreachable())
+const released = useRelease(LATEST_RELEASE)
 
 /** A released node that is the only voter, and two nodes of this version. */
 async function mixedCluster() {
@@ -31,13 +31,13 @@ it('resumes a lease that a released voter has granted', async () => {
   expect((await old.acquire('job', BEFORE_ITS_END)).state).toBe(2)
 })
 
-it('lets a lease expire if the next node is a released one, and keeps using that node', async () => {
+it('resumes a lease at a released node', async () => {
   const { old, first } = await mixedCluster()
-  const client = startClient([first.url, old.url], { discover: false })
-  const lease = await client.acquire('job', { leaseMs: 2_000 })
+  const lease = await startClient([first.url, old.url], { discover: false }).acquire('job', LEASE)
   await first.close()
-  await lease.ended
-  expect((await client.acquire('job', LEASE)).token).toBeGreaterThan(lease.token)
+  await lease.save('resumed')
+  await lease.release()
+  expect((await old.acquire('job', BEFORE_ITS_END)).state).toBe('resumed')
 })
 
 it('saves, releases and tries a lock at a released node', async () => {

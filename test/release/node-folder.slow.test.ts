@@ -1,11 +1,13 @@
 /**
- * This version opens the data folder of a release with all its content. The node has no peers here: in a rolling upgrade
- * they would repair what it fails to read.
+ * This version opens the data folder and the backup of every release with all their content. The node has no peers here,
+ * because they would repair what it fails to read.
  */
 
+import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Build, RELEASES, type Release } from '../../scripts/proof/release.ts'
 import { Subprocess } from '../../scripts/support/subprocess.ts'
@@ -13,6 +15,7 @@ import type { Client, Store } from '../../src/client/index.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
 import { CHECKPOINT_DRAFT } from '../../src/storage/format/segment.ts'
+import { run } from '../cli/command.ts'
 import { eventually, QUIET } from '../support/nodes.ts'
 import { urlOf } from '../support/programs.ts'
 import { useRelease } from './unpacked-release.ts'
@@ -25,50 +28,67 @@ const MANY_MEMBERS = Array.from({ length: 2 * REPLICA_DEFAULTS.smallValueEntries
 /** The same content is written before the checkpoint and after it, since a start reads the two in different ways. */
 const PLACES = ['checkpoint/', 'segment/']
 
-describe.each(RELEASES)('the data folder of a killed node of $commit', (release) => {
+describe.each(RELEASES)('a killed node of $name', (release) => {
   const released = useRelease(release)
-  let dataDir: string
+  let folder: string
   let shownByRelease: unknown[]
-  let node: HearsayNode
 
   beforeAll(async () => {
-    dataDir = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-    shownByRelease = await fillFolder(released(), release, dataDir)
-    node = await createNode({ ...QUIET, dataDir })
+    folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+    shownByRelease = await fillFolder(released(), release, join(folder, 'data'), join(folder, 'backup'))
+    const { code, stderr } = await run(['restore', join(folder, 'backup'), join(folder, 'restored')])
+    expect(code, stderr).toBe(0)
   })
 
-  afterAll(async () => {
-    await node?.close()
-    rmSync(dataDir, { recursive: true })
-  })
+  afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('has the same keys, values, versions and expiries', async () => {
-    expect(await entriesOf(node)).toEqual(shownByRelease)
-  })
+  describe.each([
+    ['data folder', 'data'],
+    ['restored backup', 'restored'],
+  ])('has a %s that', (_, subfolder) => {
+    let node: HearsayNode
 
-  if (release.features.includes('merged values'))
-    it.each(PLACES)('has merged values in the %s that accept further changes', async (place) => {
-      const store = node.sub(place)
-      expect(await store.counter('counter').add(1)).toBe(6)
-      expect(await store.map('map').add('count', 1)).toBe(3)
-      expect(await store.ranking('ranking').add('ada', 1)).toBe(13)
-      expect(await store.set('large').size()).toBe(MANY_MEMBERS.length)
-      expect(await store.set('large deleted').values()).toEqual(new Set(['added after the delete']))
+    beforeAll(async () => {
+      node = await createNode({ ...QUIET, dataDir: join(folder, subfolder) })
     })
 
-  if (release.features.includes('agreement'))
-    it.each(PLACES)('has the voters, an agreed value and the saved state of a lease in the %s', async (place) => {
-      expect(await node.update(`${place}agreed`, (count) => Number(count) + 1)).toBe(2)
-      await using lease = await node.acquire(`${place}lease`)
-      expect(lease.state).toEqual({ savedBy: expect.toSatisfy((token: number) => token < lease.token) })
+    afterAll(() => node?.close())
+
+    it('has the same keys, values, versions and expiries', async () => {
+      expect(await entriesOf(node)).toEqual(shownByRelease)
     })
+
+    if (release.features.includes('merged values'))
+      it.each(PLACES)('has merged values in the %s that accept further changes', async (place) => {
+        const store = node.sub(place)
+        expect(await store.counter('counter').add(1)).toBe(6)
+        expect(await store.map('map').add('count', 1)).toBe(3)
+        expect(await store.ranking('ranking').add('ada', 1)).toBe(13)
+        expect(await store.set('large').size()).toBe(MANY_MEMBERS.length)
+        expect(await store.set('large deleted').values()).toEqual(new Set(['added after the delete']))
+      })
+
+    // A restored cluster has no voters while a lease from before the restore may still be held.
+    if (release.features.includes('agreement') && subfolder === 'data')
+      it.each(PLACES)('has the voters, an agreed value and the saved state of a lease in the %s', async (place) => {
+        expect(await node.update(`${place}agreed`, (count) => Number(count) + 1)).toBe(2)
+        await using lease = await node.acquire(`${place}lease`)
+        expect(lease.state).toEqual({ savedBy: expect.toSatisfy((token: number) => token < lease.token) })
+      })
+  })
 })
 
-/** Runs the release in a process, and kills it after the last write. Returns the entries that it showed then. */
-async function fillFolder({ main, connect }: Build, { features }: Release, dataDir: string): Promise<unknown[]> {
+/** Runs the release in a process, takes a backup after the last write, and kills it. Returns the entries that it showed then. */
+async function fillFolder(
+  { main, connect }: Build,
+  { features }: Release,
+  dataDir: string,
+  backup: string,
+): Promise<unknown[]> {
   const flags = ['--listen', QUIET.listen, '--data-dir', dataDir, '--segment-bytes-max', `${SEGMENT_BYTES}`]
   await using old = new Subprocess(process.execPath, [main, 'serve', '--name', 'old', ...flags])
-  await using client = connect(await urlOf(old))
+  const url = await urlOf(old)
+  await using client = connect(url)
   const write = async (place: string): Promise<void> => {
     if (features.includes('agreement')) await writeAgreedState(client, place)
     await writePlainKeys(client.sub(place))
@@ -80,6 +100,7 @@ async function fillFolder({ main, connect }: Build, { features }: Release, dataD
   await forceCheckpoint(client, dataDir)
   const latestFile = latestNumber(dataDir, '')
   await write('segment/')
+  await promisify(execFile)(process.execPath, [main, 'backup', url, backup])
   expect(latestNumber(dataDir, '.checkpoint'), 'no checkpoint replaces the last writes').toBeLessThanOrEqual(latestFile)
   return await entriesOf(client)
 }

@@ -1,9 +1,9 @@
-/** Nodes of a release and of this version share a cluster whose lists of runs are long enough to be abridged. */
+/** Nodes of the latest release and of this version share a cluster whose lists of runs are long enough to be abridged. */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
-import { type Build, CURRENT, releasesWith, releasesWithout } from '../../scripts/proof/release.ts'
+import { expect, it } from 'vitest'
+import { type Build, CURRENT, LATEST_RELEASE } from '../../scripts/proof/release.ts'
 import { Scope } from '../../scripts/support/scope.ts'
 import { BackupEncoder } from '../../src/storage/checkpoint/backup-encoder.ts'
 import { eventually, QUIET } from '../support/nodes.ts'
@@ -12,8 +12,6 @@ import { useRelease } from './unpacked-release.ts'
 
 const PAST_RUNS = 1_000
 const HUB = { name: 'hub', cluster: 'aged' }
-/** The last release that needs whole lists, and those that read abridged ones. */
-const CHECKED = [...releasesWithout('abridged lists').slice(-1), ...releasesWith('abridged lists')]
 const current = (): Build => CURRENT
 
 function agedFolder(scope: Scope): string {
@@ -25,33 +23,31 @@ function agedFolder(scope: Scope): string {
   return folder
 }
 
-describe.each(CHECKED)('beside $commit', (release) => {
-  const released = useRelease(release)
+const released = useRelease(LATEST_RELEASE)
 
-  it.each([
-    ['the release', released, current],
-    ['this version', current, released],
-  ])('nodes of the other version join, hand over and catch up at a hub of %s', async (_, ofHub, ofOthers) => {
-    await using scope = new Scope()
-    const hub = scope.keep(await ofHub().createNode({ ...QUIET, ...HUB, dataDir: agedFolder(scope) }))
-    const start = async (name: string, dataDir?: string) =>
-      scope.keep(await ofOthers().createNode({ ...QUIET, ...HUB, name, dataDir, seeds: [hub.url] }))
-    await hub.put('offer', 'ends')
+it.each([
+  ['the release', released, current],
+  ['this version', current, released],
+])('nodes of the other version join, hand over and catch up at a hub of %s', async (_, ofHub, ofOthers) => {
+  await using scope = new Scope()
+  const hub = scope.keep(await ofHub().createNode({ ...QUIET, ...HUB, dataDir: agedFolder(scope) }))
+  const start = async (name: string, dataDir?: string) =>
+    scope.keep(await ofOthers().createNode({ ...QUIET, ...HUB, name, dataDir, seeds: [hub.url] }))
+  await hub.put('offer', 'ends')
 
-    const shopFolder = scope.folder('shop')
-    const shop = await start('shop', shopFolder)
-    expect(await shop.get('offer')).toBe('ends')
-    expect(shop.status().pastRuns).toBeGreaterThanOrEqual(PAST_RUNS)
-    await shop.close()
+  const shopFolder = scope.folder('shop')
+  const shop = await start('shop', shopFolder)
+  expect(await shop.get('offer')).toBe('ends')
+  expect(shop.status().pastRuns).toBeGreaterThanOrEqual(PAST_RUNS)
+  await shop.close()
 
-    const pod = await start('pod')
-    await pod.delete('offer')
-    await pod.put('price', 5)
-    await pod.close()
-    expect(await hub.get('price')).toBe(5)
+  const pod = await start('pod')
+  await pod.delete('offer')
+  await pod.put('price', 5)
+  await pod.close()
+  expect(await hub.get('price')).toBe(5)
 
-    const restarted = await start('shop', shopFolder)
-    await eventually(() => restarted.getSync('price') === 5)
-    expect(await restarted.get('offer')).toBeUndefined()
-  })
+  const restarted = await start('shop', shopFolder)
+  await eventually(() => restarted.getSync('price') === 5)
+  expect(await restarted.get('offer')).toBeUndefined()
 })

@@ -1,12 +1,12 @@
 /**
- * Scripts and programs that were written against a release keep working: nothing that it has is missing. At full depth,
+ * Scripts and programs that were written against the latest release keep working: nothing that it has is missing. At full depth,
  * this runs the bundled command, with a process for each call.
  */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
-import { folderOf, RELEASES } from '../../scripts/proof/release.ts'
+import { folderOf, LATEST_RELEASE } from '../../scripts/proof/release.ts'
 import { commandOf, surfaceOf } from '../../scripts/surface/command-surface.ts'
 import { guardedEntries, readManifest } from '../../scripts/surface/package-entries.ts'
 import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
@@ -20,9 +20,6 @@ interface Surface {
   readonly verbs: Record<string, { operands: unknown }>
 }
 
-/** The surface of 0.7.0 contains those of all earlier releases. */
-const KEPT = RELEASES.slice(RELEASES.findIndex(({ name }) => name === '0.7.0'))
-
 let present: object
 
 beforeAll(async () => {
@@ -31,8 +28,10 @@ beforeAll(async () => {
   present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
 })
 
-it.each(KEPT)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
-  const released: Surface = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
+it('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of the latest release', () => {
+  const released: Surface = JSON.parse(
+    readFileSync(join(ROOT, folderOf(LATEST_RELEASE.commit), 'surface.json'), 'utf8'),
+  )
   for (const verb of Object.values(released.verbs)) verb.operands = sameOrOptional(String(verb.operands))
   expect(present).toMatchObject(released)
 })

@@ -1,8 +1,8 @@
-/** The Yjs providers of a release and of this version read what the other writes. */
+/** This version opens the Yjs documents of every release, and edits them together with the latest one. */
 
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
-import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
+import { type Build, CURRENT, LATEST_RELEASE, releasesWith } from '../../scripts/proof/release.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import { atEnd, scratchFolder } from '../support/cleanup.ts'
 import { eventually, QUIET, startNode } from '../support/nodes.ts'
@@ -13,7 +13,7 @@ const NO_NODE = 'ws://127.0.0.1:1'
 /** Longer than two pieces of an update. */
 const LONG_TEXT = 'Grüße '.repeat(25_000)
 
-describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
+describe.each(releasesWith('Yjs'))('a Yjs document of $name', (release) => {
   const released = useRelease(release)
 
   it('opens whole from the data folder, with updates of one and of several pieces', async () => {
@@ -38,6 +38,44 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     const { text } = await openEditor(CURRENT, node.url)
     expect(text.toDelta()).toEqual(written)
   })
+
+  it('opens whole from the store of a device, and its unsent edits arrive', async () => {
+    const node = await startNode()
+    const folder = scratchFolder()
+    const openDevice = async (build: Build, url: string) => {
+      const client = build.connect(url, { codec: bytes })
+      const mirror = build.offline(client, { prefix: PREFIX, name: 'ada', folder })
+      const doc = new Y.Doc()
+      const provider = new build.HearsayProvider(client.sub(PREFIX), doc, { mirror })
+      const close = async (): Promise<void> => {
+        await provider.destroy()
+        await mirror.close()
+        await client.close()
+      }
+      atEnd(close)
+      await mirror.ready
+      return { text: doc.getText(), mirror, provider, close }
+    }
+    for (const [url, edit] of [
+      [node.url, LONG_TEXT],
+      [NO_NODE, 'offline '],
+    ] as const) {
+      const old = await openDevice(released(), url)
+      old.text.insert(0, edit)
+      await old.provider.destroy()
+      if (url === node.url) await old.mirror.sync()
+      await old.close()
+    }
+
+    const current = await openDevice(CURRENT, node.url)
+    expect(current.text.toString() === `offline ${LONG_TEXT}`).toBe(true)
+    const { text } = await openEditor(CURRENT, node.url)
+    await eventually(() => text.length === current.text.length)
+  })
+})
+
+describe('a Yjs document that is shared with the latest release', () => {
+  const released = useRelease(LATEST_RELEASE)
 
   it('takes the concurrent edits of both providers', async () => {
     const node = await startNode()
@@ -80,40 +118,6 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     for (const { provider } of editors) await provider.destroy()
     for (const build of [released(), CURRENT])
       expect((await openEditor(build, node.url)).text.toString() === expected).toBe(true)
-  })
-
-  it('opens whole from the store of a device, and its unsent edits arrive', async () => {
-    const node = await startNode()
-    const folder = scratchFolder()
-    const openDevice = async (build: Build, url: string) => {
-      const client = build.connect(url, { codec: bytes })
-      const mirror = build.offline(client, { prefix: PREFIX, name: 'ada', folder })
-      const doc = new Y.Doc()
-      const provider = new build.HearsayProvider(client.sub(PREFIX), doc, { mirror })
-      const close = async (): Promise<void> => {
-        await provider.destroy()
-        await mirror.close()
-        await client.close()
-      }
-      atEnd(close)
-      await mirror.ready
-      return { text: doc.getText(), mirror, provider, close }
-    }
-    for (const [url, edit] of [
-      [node.url, LONG_TEXT],
-      [NO_NODE, 'offline '],
-    ] as const) {
-      const old = await openDevice(released(), url)
-      old.text.insert(0, edit)
-      await old.provider.destroy()
-      if (url === node.url) await old.mirror.sync()
-      await old.close()
-    }
-
-    const current = await openDevice(CURRENT, node.url)
-    expect(current.text.toString() === `offline ${LONG_TEXT}`).toBe(true)
-    const { text } = await openEditor(CURRENT, node.url)
-    await eventually(() => text.length === current.text.length)
   })
 
   it('is edited by the current provider at a released node', async () => {

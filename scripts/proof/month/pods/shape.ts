@@ -1,8 +1,7 @@
 /** Three pods without disks, the fewest that have three voters. Each deploy must pass every seat on to a new name. */
 
 import { Scope } from '../../../support/scope.ts'
-import { CURRENT, type Release, releasesWith, unpackRelease } from '../../release.ts'
-import type { BoundEvent } from '../event.ts'
+import { CURRENT, LATEST_RELEASE, unpackRelease } from '../../release.ts'
 import { type Shape, TWO_COPIES } from '../shape.ts'
 import { untilAllHaveAll, untilAllVote, untilTombstonesAreCollected } from '../waits.ts'
 import { Deployment, PLACES } from './deployment.ts'
@@ -22,7 +21,7 @@ export async function podsShape(scope: Scope): Promise<Shape> {
     durable: TWO_COPIES,
     callers,
     failoverClients: [{ name: CURRENT.name, build: CURRENT, client: scope.keep(CURRENT.connect(urls)) }],
-    firstEvents: releasesWith('agreement').map(deploysBeside),
+    firstEvents: [{ kind: `deploys beside ${LATEST_RELEASE.name}`, run: deployBesideRelease }],
     everydayEvents: [
       { kind: 'deploy', run: () => deployment.roll().then(newNames) },
       { kind: 'deploy with a surge', run: () => deployment.surge().then(newNames) },
@@ -38,16 +37,13 @@ export async function podsShape(scope: Scope): Promise<Shape> {
   }
 }
 
-/** These deploys have a cluster of their own, since old releases lack features that the application uses. */
-function deploysBeside(release: Release): BoundEvent {
-  const run = async (): Promise<string> => {
-    await using scope = new Scope()
-    const released = await unpackRelease(release)
-    scope.defer(released.remove)
-    const deployment = await Deployment.start(scope, released)
-    await deployment.surge()
-    await deployment.roll()
-    return await deployment.judge()
-  }
-  return { kind: `deploys beside ${release.commit}`, run }
+/** Deploys in a second cluster, which also has two nodes of the latest release. */
+async function deployBesideRelease(): Promise<string> {
+  await using scope = new Scope()
+  const released = await unpackRelease(LATEST_RELEASE)
+  scope.defer(released.remove)
+  const deployment = await Deployment.start(scope, released)
+  await deployment.surge()
+  await deployment.roll()
+  return await deployment.judge()
 }
