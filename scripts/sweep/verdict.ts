@@ -27,7 +27,7 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   writeOfUnknownRun: 0.04,
   delayHiddenByWrongClock: 0.04,
   agreedExpiryByFastestClock: 0.04,
-  // Nearly 5 % of the runs stop a node during another fault: many of `combined`, `strict`, `older-peers` and the scenarios of sites.
+  // Nearly 5 % of the runs stop a node during another fault: many of `combined`, `strict` and the scenarios of sites.
   shutdownWithoutPeer: 0.057,
   // `full-caches`, `sessions` and `combined` evict merged values on purpose, in about 2 % of all runs.
   evictedElement: 0.03,

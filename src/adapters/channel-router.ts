@@ -10,7 +10,7 @@ import { inMicrotask } from '../client/universal-timers.ts'
 import type { HearsayError } from '../core/errors.ts'
 
 const OWN_SUBSCRIPTIONS_MAX = 16
-/** The pause before a failed subscription is opened again, for example while its node has an older version. */
+/** The pause before a failed subscription is opened again. */
 const RETRY_MS = 5_000
 
 type Subscribe = StoreParts['subscribe']

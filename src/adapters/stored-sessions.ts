@@ -179,17 +179,11 @@ export class StoredSessions {
   async #extend(id: string, session: Session, loaded: Lifetime, ifVersion?: Version): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
-    // A cluster with nodes of older versions may refuse its first touch.
-    const touched = await this.#store.touch(key, { ...options, ifVersion }).catch(ignore('ERR_UNREACHABLE'))
-    const isTouched = touched !== undefined
-    // A put may replace a change that this node has not seen yet, so it is the last resort.
-    const needsPut = (stored: Lifetime): boolean => {
-      const expiresSoon = !isTouched && stored.expiresAt - Date.now() <= options.ttl / 2
-      return expiresSoon || hasLongerMaxAge(session, stored)
-    }
-    if (isTouched && !needsPut(loaded)) return
+    const touched = await this.#store.touch(key, { ...options, ifVersion })
+    // A put may replace a change that this node has not seen yet, so only a longer `maxAge` justifies one.
+    if (touched === undefined || !hasLongerMaxAge(session, loaded)) return
     const found = await this.find(id)
-    if (found.kind !== 'live' || !needsPut(found.lifetime)) return
+    if (found.kind !== 'live' || !hasLongerMaxAge(session, found.lifetime)) return
     const saved: Saved = { id, session: { ...found.session, cookie: session.cookie } }
     // If another write has come first, it has set the expiry too.
     await this.#store

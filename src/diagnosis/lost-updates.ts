@@ -13,7 +13,7 @@ export function latestConflicts(found: readonly ConflictReport[], limit: number)
   return [...byLost.values()].sort((a, b) => b.kept.time - a.kept.time).slice(0, limit)
 }
 
-/** Those of `found` that an event counts. None if its node is too old to identify them. */
+/** Those of `found` that an event counts. */
 export function lostUpdatesOf(
   { lostVersions = [] }: Pick<EventReport, 'lostVersions'>,
   found: readonly ConflictReport[],

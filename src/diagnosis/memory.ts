@@ -15,7 +15,7 @@ const EVICTING_SHARE_HIGH = 0.98
 
 const found = findingsOf('memory')
 
-/** Older nodes, and nodes that are still reading their log, do not report their memory. */
+/** Nodes that are still reading their log do not report their memory. */
 type Reporting = StatusReport & { readonly memory: MemoryReport }
 
 export function checkMemory(views: readonly NodeView[]): readonly Finding[] {

@@ -19,10 +19,7 @@ export function modeWords(isAutomatic: boolean): string {
   return isAutomatic ? 'the voters follow the members' : 'the voters are fixed'
 }
 
-/**
- * A node may lack a quorum although most voters are running, for example in a partition. Older nodes do not report
- * this.
- */
+/** A node may lack a quorum although most voters are running, for example in a partition. */
 export function checkQuorum(statuses: readonly StatusReport[]): readonly Finding[] {
   const reports = statuses.flatMap(({ name, state, quorum }) => (state === 'running' && quorum ? { name, quorum } : []))
   const without = reports.filter(({ quorum }) => !quorum.exists).map(({ name }) => name)

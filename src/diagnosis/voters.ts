@@ -19,7 +19,7 @@ import { byNumber, count, listWords, namesOrCount } from './words.ts'
 const found = findingsOf('voters')
 const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
 
-/** `unknown`: all nodes that answered are too old to report the mode. */
+/** `unknown`: no node that has answered reports a quorum, for example while all read their logs. */
 type Mode = 'automatic' | 'fixed' | 'unknown'
 
 /** `others`: the statuses of voters that are not among the inspected nodes. */
@@ -34,7 +34,7 @@ export function checkVoters(
   if (voters.length === 0) return checkUnnamed(inspections, members)
   const mode = modeIn(statuses)
   const differing = inspections.flatMap(({ status }) => checkOption(status, mode))
-  const fragile = mode === 'automatic' ? checkAutomatic(voters, statuses) : checkFixed(voters, statuses, members, mode)
+  const fragile = mode === 'automatic' ? checkAutomatic(voters, statuses) : checkFixed(voters, statuses, members)
   const placement = mode === 'automatic' ? checkZones(voters, members) : []
   return [...checkMajority(voters, statuses, members, mode), ...fragile, ...placement, ...differing]
 }
@@ -87,10 +87,8 @@ function checkFixed(
   voters: readonly string[],
   statuses: readonly StatusReport[],
   members: readonly MemberReport[],
-  mode: Mode,
 ): readonly Finding[] {
-  const upgrade = mode === 'unknown' ? 'upgrade the nodes, and ' : ''
-  const advice = `${upgrade}let the voters follow the members: ${LET_MOVE}`
+  const advice = `let the voters follow the members: ${LET_MOVE}`
   const alive = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
   const [first = ''] = voters
   // A voter that has lost its disk cannot change the list, and no longer knows whether it is automatic.

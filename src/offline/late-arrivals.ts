@@ -52,7 +52,6 @@ export class LateArrivals {
     if (isProbable === true && isOurs(kept) && lost.kind === 'live') return
     const other = isOurs(kept) ? lost : kept
     const theirs = other.value === undefined ? undefined : Uint8Array.fromBase64(other.value)
-    // Nodes of earlier releases do not report the expiry. A value that is restored without it might never expire.
     const { writtenMs, expiresAt } = lost
     const isLater = writtenMs > arrival.madeMs && theirs !== undefined && expiresAt !== undefined
     const isMine = isOurs(kept) && !(isLater && this.#restore(arrival, theirs, expiresAt))

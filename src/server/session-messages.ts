@@ -27,7 +27,7 @@ interface Subscription {
 }
 
 export class SessionMessages {
-  /** Whether the client has asked for the serial numbers of messages. Older clients cannot read them. */
+  /** Whether the client has asked for the serial numbers of messages. Other clients may not be able to read them. */
   sendsSerials = false
   /** The memory of the prefixes of all subscriptions. */
   prefixBytes = 0

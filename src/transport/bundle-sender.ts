@@ -1,6 +1,6 @@
 /**
- * Packs the frames of a compressed link into bundles, in order. Each message has a fixed cost, and a receiver of 0.6.0
- * needs several turns of its event loop to inflate one. Bundles therefore grow while either side is behind. Otherwise the
+ * Packs the frames of a compressed link into bundles, in order. Each message has a fixed cost, and a receiver may
+ * need several turns of its event loop to inflate one. Bundles therefore grow while either side is behind. Otherwise the
  * link of a busy node would lag without bound.
  */
 

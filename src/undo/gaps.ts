@@ -13,7 +13,7 @@ const SKIPS: readonly GapCause[] = ['memory', 'disk', 'batch', 'outdatedMember']
 export async function readGapReport(client: Client<Uint8Array>, prefix: string): Promise<GapReport> {
   const [entry] = await client.scan({ prefix: GAP_REPORTS + namedPartOf(prefix) }).toArray()
   if (entry === undefined)
-    throw new HearsayError('ERR_PROTOCOL', 'this node has an older version, which keeps no history')
+    throw new HearsayError('ERR_PROTOCOL', 'the node has sent no report on the gaps of its history')
   return decodeJson(entry.value)
 }
 

@@ -9,7 +9,6 @@ import { SessionStore, type SessionStoreOptions } from '../../src/adapters/sessi
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
-import { FeatureSupport } from '../../src/core/membership/feature-support.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { fill, SMALL } from '../support/full-store.ts'
@@ -168,18 +167,6 @@ describe('hearsay/session', () => {
     await sessions.touch('id', lasting('outdated', 6_000_000))
     await sessions.touch('id', lasting('slow', 60_000))
     expect(await sessions.get('id')).toMatchObject({ user: 'ada', cookie: { originalMaxAge: 6_000_000 } })
-  })
-
-  it('does not put an old copy back while the first touch is refused and the session has time left', async () => {
-    const outdated = vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('old')
-    onTestFinished(() => outdated.mockRestore())
-    const [one, two] = [open(a), open(client)]
-    await one.set('id', sessionOf('admin'))
-    await client.admin.fault(['a'])
-    await one.set('id', sessionOf('plain'))
-    await two.touch('id', sessionOf('admin'))
-    await client.admin.fault([])
-    await until('the change arrives', async () => Reflect.get((await two.get('id')) ?? {}, 'user') === 'plain')
   })
 
   it('treats a value that is not a session as missing, and warns', async () => {

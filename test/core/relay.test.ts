@@ -1,13 +1,12 @@
 /** Members without a link reach each other through a peer. */
 
 import { describe, expect, it, vi } from 'vitest'
-import { FEATURES } from '../../src/core/protocol/features.ts'
 import type { Envelope } from '../../src/core/protocol/message.ts'
+import { PREVIOUS_RELEASE } from '../../src/core/protocol/release.ts'
 import { run } from './election/run-nodes.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from './replica-bench.ts'
 
 const DIAL_ONLY = { replica: { address: '' } }
-const OLDER_FEATURES = FEATURES.filter((feature) => feature !== 'relay')
 const ALL = { ack: 'all', withinMs: 10_000 } as const
 
 /** Each pair is linked, and six seconds pass. */
@@ -146,12 +145,19 @@ describe('a node', () => {
     expect(a.replica.membership.forgottenRuns.all()).toEqual(['gone/1/1/aaaaaaaaaa'])
   })
 
-  it('drops the features of a forgotten member', () => {
+  it('learns the release of a member from its envelope', () => {
+    const nodes = star()
+    const envelope = envelopeForB(nodes)
+    nodes.b.receive(nodes.hub, { ...envelope, hello: { ...envelope.hello, release: PREVIOUS_RELEASE } })
+    expect(nodes.b.replica.metMembers.releaseOf('a')).toBe(PREVIOUS_RELEASE)
+  })
+
+  it('drops the facts of a forgotten member', () => {
     const { hub, a, b } = star()
     unlinkAll(hub, a)
     hub.receive(b, { kind: 'forgottenRuns', runs: [a.origin] })
     runHeartbeats(1, hub, b)
-    expect(hub.replica.featureSupport.has('a', 'relay')).toBe(false)
+    expect(hub.replica.metMembers.has('a')).toBe(false)
   })
 
   it('lists no links in a full mesh', () => {
@@ -179,14 +185,6 @@ describe('a node', () => {
     runHeartbeats(8, ...all)
     expect(c.replica.routes.relays.toSorted()).toEqual(['left', 'right'])
     expect([...a.replica.routes.unreachable]).toEqual(['b'])
-  })
-
-  it('sends no list and no envelope to a peer of an older version', () => {
-    const [hub, a, b] = [ReplicaBench.ready('hub'), ReplicaBench.ready('a', DIAL_ONLY), ReplicaBench.ready('b')]
-    hub.features = OLDER_FEATURES
-    connect([hub, a], [hub, b])
-    expect(a.replica.routes.relays).toEqual([])
-    expect([...hub.replica.routes.served]).toEqual([])
   })
 })
 
@@ -240,34 +238,6 @@ describe('voters in shops', () => {
     const op = hub.agree('k', { kind: 'put', key: 'k', value: Buffer.from('v') })
     run(500, ...all)
     expect(hub.agreed.has(op)).toBe(true)
-  })
-})
-
-describe('during an upgrade', () => {
-  it('the voters settle on the hub although only the hub knows that a shop has an older version', () => {
-    const { hub, a, b } = star(DIAL_ONLY)
-    const old = ReplicaBench.ready('old', { wallMs: hub.wallMs })
-    old.features = OLDER_FEATURES
-    const all = [hub, a, b, old]
-    linkAll(hub, old)
-    runHeartbeats(7, ...all)
-    hub.agree('k')
-    run(10_000, ...all)
-    const { election } = hub.replica.voting
-    const { epoch } = election.seats
-    run(10_000, ...all)
-    expect(election.seats).toMatchObject({ epoch, holders: [{ node: 'hub' }] })
-  })
-
-  it('a node uses a relay for a member that had an older version at their last link', () => {
-    const [hub, a, old] = [ReplicaBench.ready('hub'), ReplicaBench.ready('a', DIAL_ONLY), ReplicaBench.ready('b')]
-    old.features = OLDER_FEATURES
-    connect([hub, a], [hub, old], [a, old])
-    for (const peer of [hub, a]) unlinkAll(peer, old)
-    const upgraded = ReplicaBench.ready('b', { ...DIAL_ONLY, log: old.records, wallMs: old.wallMs })
-    linkAll(hub, upgraded)
-    runHeartbeats(7, hub, a, upgraded)
-    expect(a.replica.routes.relayTo('b')).toBe('hub')
   })
 })
 

@@ -37,7 +37,6 @@ describe('the room for renewed values', () => {
     ['a store without touches', { ...SESSIONS, touchedEntries: 0 }],
     ['a store in which nothing expires', { ...SESSIONS, expiringBytes: 0 }],
     ['a node without a limit', { ...SESSIONS, limitBytes: undefined }],
-    ['an older node', { limitBytes: 100 * MIB, usedBytes: 72 * MIB }],
     ['a node that is reading its log', undefined],
   ])('is no concern for %s', (_, memory) => {
     expect(checkRenewals([node('a', memory)])).toEqual([])

@@ -17,7 +17,6 @@ function cluster(...pairs: readonly string[]) {
       peers: () => peersOf(name),
       members: () => names.filter((other) => other !== name),
       forwardsTo: () => true,
-      ignoresRestHash: () => false,
       hasRoomFor: () => true,
       send(signal, to) {
         for (const peer of to) {

@@ -20,7 +20,6 @@ const IDLE_MEMBER = pod(950)
 
 function readsOf(writes: VersionVector, live: readonly string[] = [IDLE_MEMBER]): CursorReads {
   return {
-    hasMemberWithoutShortCursors: () => false,
     shortenCursor: (cursor) => shortenCursor(cursor, writes, live),
     restoreCursor: (short) => restoreCursor(short, writes),
   }
@@ -89,7 +88,7 @@ describe('an id after 900 pods within an hour', () => {
     expect(parseResumePoint(from)?.recentWrites).toEqual([[pod(1), 35]])
   })
 
-  it('is also accepted in the long form of earlier releases', async () => {
+  it('is also accepted in the long form', async () => {
     expect(await resume(text, writesOf(0))).toBe(text)
   })
 
@@ -108,23 +107,9 @@ it('a complete cursor is restored whatever else the node has received', async ()
   expectCursor(await resume(id, writes), cursor)
 })
 
-it('a small cluster keeps the ids of earlier releases', () => {
+it('a small cluster keeps the long form of ids', () => {
   const text = cursorToText({ latestWrites: writesOf(5).toEntries(), restHash: undefined, at: AT })
   expect(eventIds(readsOf(writesOf(5)))(text)).toBe(text)
-})
-
-describe('while a member has an older version', () => {
-  function idAfter(pods: number): string {
-    const writes = writesOf(pods)
-    const text = cursorToText({ latestWrites: writes.toEntries(), restHash: undefined, at: AT })
-    return eventIds({ ...readsOf(writes), hasMemberWithoutShortCursors: () => true })(text)
-  }
-
-  it('an id keeps the form that it can resume from', () => {
-    expect(parseResumePoint(idAfter(60))?.cursor.latestWrites).toHaveLength(60)
-  })
-
-  it('an id still fits into a header', () => expect(idAfter(200).length).toBeLessThan(7_000))
 })
 
 it('an id with an impossible time resets', async () => {

@@ -168,7 +168,7 @@ describe('bad input', () => {
       forgottenHash: '0'.repeat(16),
       joining: false,
     }
-    const hello = { kind: 'hello', wire: 99, cluster: 'hearsay', heartbeat: row, features: [] } as const
+    const hello = { kind: 'hello', wire: 99, cluster: 'hearsay', heartbeat: row, words: [] } as const
     expect(await sent(`${kv.url}/peer`, encodePeerHello(hello))).toMatch(/version/)
     expect(await sent(`${kv.url}/peer`, Buffer.from('garbage'))).toMatch(/protocol/)
     expect(await sent(kv.url, Buffer.from('garbage'))).not.toBe('')

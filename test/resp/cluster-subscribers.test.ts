@@ -57,7 +57,7 @@ describe('a list of channels', () => {
     return { channels, signals, receive, ask }
   }
 
-  it('omits a node that does not respond, such as one of an older version', () => {
+  it('omits a node that does not respond', () => {
     const { done, respond, timeOut } = start().ask()
     respond(['far'])
     expect(done).not.toHaveBeenCalled()

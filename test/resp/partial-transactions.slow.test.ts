@@ -1,7 +1,6 @@
 /** The state of a node never makes it apply only some writes of a transaction, or apply them at different times. */
 
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { FeatureSupport } from '../../src/core/membership/feature-support.ts'
 import { DiskHealth } from '../../src/host/disk/disk-health.ts'
 import { systemClock } from '../../src/platform/clock.ts'
 import { startRedisNode } from '../support/nodes.ts'
@@ -74,22 +73,6 @@ describe('a transaction with a token', () => {
       expect(await execute(await logIn(), ...lines.split(';'))).not.toContainEqual(expect.any(Error))
     },
   )
-})
-
-describe('a transaction while a member has an older version', () => {
-  it.each(['expire other 9', 'hset new f 1', 'incr new'])('deletes nothing before the first %s', async (line) => {
-    const client = await connectWithValues()
-    vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('b')
-    await expect(execute(client, 'del old', line)).rejects.toThrow(/^EXECABORT .* needs every member/)
-    expect(await client.get('old')).toBe('1')
-  })
-
-  it('can set expiries once the cluster has a merged value', async () => {
-    const client = await connectWithValues()
-    await client.incr('hits')
-    vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('b')
-    expect(await execute(client, 'incr hits', 'expire hits 9', 'expire old 9')).toEqual([2, 1, 1])
-  })
 })
 
 describe('a transaction beyond a limit', () => {

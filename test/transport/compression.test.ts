@@ -139,7 +139,7 @@ it('postpones the jobs that exceed the budget of a turn', async () => {
   expect(doneCount).toBe(3)
 })
 
-/** Ends WebSockets and forwards each message in two fragments. It compresses with ws alone, as nodes of 0.6.0 do. */
+/** Ends WebSockets and forwards each message in two fragments. It compresses with ws alone. */
 async function gatewayTo(url: string, front: PerMessageDeflateOptions | boolean, back: typeof front): Promise<string> {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0, perMessageDeflate: front })
   const forward = (from: WebSocket, to: WebSocket): void => {

@@ -1,4 +1,4 @@
-/** The verdicts that need an old history or an older node. */
+/** The verdicts that need an old history. */
 
 import { expect, it } from 'vitest'
 import type { KeyState } from '../../src/core/history/revision.ts'
@@ -17,7 +17,7 @@ const state = (kind: KeyState['kind'], text: string): KeyState => ({
 })
 const MISTAKE = state('plain', '5')
 
-/** The mistake has replaced a value that was 8 s old, and revisions are kept for 5 s. The node has version 0.6.0. */
+/** The mistake has replaced a value that was 8 s old, and revisions are kept for 5 s. */
 async function verdictOf(before: KeyState, current: KeyState, agoMs: number) {
   async function* revisions(): AsyncIterable<ListedRevision> {
     const flags = { isAgreed: false, isRevert: false, isMovedIn: false, isLost: false }
@@ -25,14 +25,13 @@ async function verdictOf(before: KeyState, current: KeyState, agoMs: number) {
     yield { ...flags, key: 'k', storedKey: '', version, atMs: nowMs, by: 'ada', before, after: MISTAKE, replacedTime }
   }
   const selection = { fromMs: nowMs - agoMs, toMs: nowMs, by: undefined, isSliding: true }
-  const report = { nowMs, keepMs: 5_000, prefixes: [''], gaps: [] }
+  const report = { nowMs, keepMs: 5_000, prefixes: [''], gaps: [], revertRoomBytes: 0 }
   const { value: undo } = await undosOf(revisions(), selection, report).next()
   const entry = liveEntry('k', version.time + Number(current !== MISTAKE), version.origin, current.value)
   return verdictOn(undo, {
     entry,
     current,
     nowMs,
-    canRevertCounters: false,
     includeTouched: false,
     isNeededUpdate: false,
   })
@@ -43,13 +42,4 @@ it.each([
   [8_500, 'skipped'],
 ])('a period of %i ms restores no intermediate value from beyond the retention: %s', async (agoMs, kind) => {
   expect(await verdictOf(state('plain', '1'), MISTAKE, agoMs)).toMatchObject({ kind })
-})
-
-it('an older node gets a put for an idle counter', async () => {
-  const verdict = await verdictOf(state('counter', '50'), MISTAKE, 1_000)
-  expect(verdict).toMatchObject({ changes: [{ kind: 'put', ifVersion: version }, { by: 0 }] })
-})
-
-it('an older node gets no write for a counter in use', async () => {
-  expect(await verdictOf(state('counter', '50'), state('counter', '6'), 1_000)).toMatchObject({ kind: 'skipped' })
 })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { packFrame } from '../../src/wire/encoding/frame-writer.ts'
 import { decodeSignalContent, encodeSignalContent } from '../../src/wire/peer/signal-content.ts'
 
-it('ignores the signals with which older versions create a key', () => {
+it('ignores signals of the unused kinds', () => {
   for (const fields of [
     [3, 7, 'key', 0],
     [4, 7, 1],
@@ -32,7 +32,7 @@ describe('a published message', () => {
     expect(decodeSignalContent(encodeSignalContent(message))).toEqual(message)
   })
 
-  it('begins with all that older versions read, and may end there', () => {
+  it('may end after its first array', () => {
     expect(encodeSignalContent({ ...published, after: [] }).subarray(0, former.length)).toEqual(Buffer.from(former))
     expect(decodeSignalContent(former)).toEqual({ ...published, after: [] })
   })

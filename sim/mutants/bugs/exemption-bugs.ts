@@ -216,7 +216,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     text: 'A node ignores its ceiling once it has merged values, whose markers it wrote long before it was full.',
     file: 'src/core/memory/memory-guard.ts',
     find: 'options.memoryCeilingBytes === 0',
-    replace: "options.memoryCeilingBytes === 0 || this.#context.hasHeld('values')",
+    replace: 'options.memoryCeilingBytes === 0 || this.#context.values.families.hasEverHeld',
   },
   {
     id: 'correction-undoes-request',

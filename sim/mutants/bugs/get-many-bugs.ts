@@ -10,7 +10,7 @@ export const GET_MANY_BUGS: readonly Mutant[] = [
     id: 'get-many-as-gets',
     text: 'A client sends one get for each key of a getMany.',
     file: 'src/client/connection/remote-store.ts',
-    find: 'keys.length <= 1 || isOlderNode',
+    find: 'keys.length <= 1',
     replace: 'true',
   },
   {

@@ -1,4 +1,4 @@
-/** The rule by which version 0.8.0 spared renewed values. The judge of each recipe must see the sessions that it loses. */
+/** A rule that spares too few renewed values. The judge of each recipe must see the sessions that it loses. */
 
 import { RECIPES } from '../../scenarios/recipes/recipes.ts'
 import type { Mutant } from './mutant.ts'
@@ -9,7 +9,7 @@ const ENDED = 'src/core/membership/ended-cuts.ts'
 export const RECIPE_BUGS: readonly Mutant[] = RECIPES.map(({ name }) => ({
   id: `sampled-cuts-in-${name}`,
   checker: 'I55',
-  text: 'A node spares values only for the runs that it knew backlogKeepMs ago, as version 0.8.0 did.',
+  text: 'A node spares values only for the runs that it knew backlogKeepMs ago.',
   scenario: name,
   file: BACKLOG,
   find: 'const runs = Array.from(membership.members.values(), ({ heartbeat }) => heartbeat.origin);',

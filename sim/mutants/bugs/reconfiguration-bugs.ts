@@ -15,8 +15,8 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
     scenario: 'sites',
     text: 'A node with the option dialOnly remains an automatic voter.',
     file: 'src/core/election/changes/autopilot.ts',
-    find: 'return isShop && ',
-    replace: 'return false && ',
+    find: 'return name === options.name ? isDialOnly(options) : membership.isDialOnly(name)',
+    replace: 'return false',
   },
   {
     ...LISTS,

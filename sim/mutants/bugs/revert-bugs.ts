@@ -46,12 +46,10 @@ export const REVERT_BUGS: readonly Mutant[] = [
     id: 'revert-puts-total',
     rule: 'exact',
     text: 'A revert puts the total of a counter that it has read, and so cancels increments.',
-    file: 'src/undo/reverter.ts',
-    find: 'partsOf(this.#client).link.node?.features?.includes(feature) ?? true',
-    replace: 'false',
-    also: [
-      { file: 'src/undo/goal.ts', find: 'canRevertCounters || !isIncrementedSince(undo, situation)', replace: 'true' },
-    ],
+    file: 'src/undo/goal.ts',
+    find: "return { kind: 'add', to, amount }",
+    replace: "return { kind: 'replace', to }",
+    also: [{ file: 'src/undo/verdict.ts', find: 'termsFor(undo, write, current);', replace: 'undefined;' }],
   },
   {
     ...FOUND_BY,

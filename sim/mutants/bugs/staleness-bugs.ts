@@ -88,8 +88,8 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     text: 'A node in a minority tells its peers that the members that it misses are gone.',
     rule: 'minority',
     file: 'src/core/membership/forgetting.ts',
-    find: "? 'missedRuns' : 'forgottenRuns'",
-    replace: "? 'forgottenRuns' : 'forgottenRuns'",
+    find: "{ kind: 'missedRuns', runs: missed }",
+    replace: "{ kind: 'forgottenRuns', runs: missed }",
   },
   {
     id: 'verdict-outlives-heartbeats',

@@ -60,7 +60,7 @@ export async function erase(client: Client<Uint8Array>, scope: Scope, isYes: boo
   return EXIT.ok
 }
 
-/** The gaps of dropped or skipped revisions name their folder, and version 0.6.0 does so for erased ones too. */
+/** The gaps of dropped or skipped revisions name their folder, as do the gaps of erasures that version 0.6.0 has stored. */
 async function namesInGaps(client: Client<Uint8Array>, prefix: string): Promise<ReadonlySet<string>> {
   const [{ prefixes: configured }, { gaps }] = await Promise.all([
     readGapReport(client, ''),

@@ -1,7 +1,6 @@
 /** Counts and words what a revert does, for its question and for its result. */
 
 import { revisionBytesOf } from '../../core/history/recorder.ts'
-import { numberOf } from '../../core/values/counter.ts'
 import type { Restoration, Verdict } from '../../undo/verdict.ts'
 
 export class RevertTally {
@@ -9,15 +8,12 @@ export class RevertTally {
   readonly counts = { restored: 0, skipped: 0, unchanged: 0, changed: 0, recreated: 0, deleted: 0 }
   /** The memory that the history needs to record these writes. */
   revisionBytes = 0
-  /** Whether a restored value is a number, which somebody may have incremented. */
-  restoresNumber = false
 
   add(verdict: Verdict): void {
     this.counts[verdict.kind]++
     if (verdict.kind !== 'restored') return
     this.counts[effectOf(verdict)]++
     this.revisionBytes += revisionBytesOf(verdict.key, verdict.from, verdict.to)
-    this.restoresNumber ||= numberOf(verdict.to) !== undefined
   }
 
   get isEmpty(): boolean {

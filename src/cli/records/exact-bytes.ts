@@ -14,7 +14,7 @@ export const EXACT_FIELD = 'exactBase64'
 export function exactCopy(codec: CodecName, stored: Uint8Array, json: string): string | undefined {
   if (codec !== 'json' && codec !== 'msgpack') return undefined
   const imported = codec === 'json' ? Buffer.from(json.trim()) : toMsgpack(JSON.parse(json))
-  // Without a copy, 0.7.0 imports these numbers in two bytes, and all other versions in one.
+  // Without a copy, an import stores these numbers in one byte.
   const isAmbiguous = codec === 'msgpack' && oneByteForm(json) !== undefined
   const needsCopy = isAmbiguous || Buffer.compare(imported, stored) !== 0
   return needsCopy ? `"${stored.toBase64()}"` : undefined

@@ -6,7 +6,7 @@ const BYTES_MAX: number = 64 * 1024 * 1024
 /** The memory overhead of a key in a `Set`. */
 const KEY_OVERHEAD_BYTES = 64
 
-export function bytesInSet(key: string): number {
+function bytesInSet(key: string): number {
   return KEY_OVERHEAD_BYTES + 2 * key.length
 }
 

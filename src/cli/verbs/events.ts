@@ -36,7 +36,7 @@ export const events: Verb = defineVerb({
     const asked = members.filter(({ self, status, address }) => !self && status === 'alive' && address !== '')
     const options = { withinMs: args.since && (await msSince(args.since, client.admin)) }
     const own = { name: members.find(({ self }) => self)?.name ?? '', ...(await client.admin.history(options)) }
-    // Nodes that are unreachable, or too old to keep a history, are skipped.
+    // Unreachable nodes are skipped.
     const others = asked.map(({ name, address }) =>
       tryClient({ ...args, url: [address] }, io, async ({ admin }) => ({ name, ...(await admin.history(options)) })),
     )

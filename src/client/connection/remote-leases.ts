@@ -32,7 +32,7 @@ const CANDIDATE_GONE: readonly ErrorCode[] = ['ERR_UNREACHABLE', 'ERR_NOT_READY'
 
 type Held = Extract<LeaseEvent, { readonly kind: 'held' }>
 
-/** What any node needs to renew or release a lease. Older nodes do not tell the attempt. */
+/** What any node needs to renew or release a lease. */
 interface Grant {
   readonly attempt: number
   readonly token: number

@@ -123,7 +123,6 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
       const { code, message } = error as HearsayError
       if (hasTold || code === 'ERR_CLOSED') return
       hasTold = true
-      // Nodes of older versions do not support the request.
       warn(`lead: the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
     } finally {
       isAsking = false

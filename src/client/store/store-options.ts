@@ -28,8 +28,7 @@ export interface AgreeOptions {
    *
    * Fails with `ERR_NO_MAJORITY` or `ERR_NO_VOTERS` if the voters did not decide within `timeout` (default 10,000 ms).
    * A client never retries an agreed write that a node may have received; its error has `maybeApplied`. Fails with
-   * `ERR_UNREACHABLE` if the node has an older version, and with `ERR_INVALID_ARGUMENT` if the key has a merged value,
-   * or if `ack`, `after` or `maxStaleness` is set.
+   * `ERR_INVALID_ARGUMENT` if the key has a merged value, or if `ack`, `after` or `maxStaleness` is set.
    */
   readonly agree?: boolean | undefined
 }

@@ -26,8 +26,8 @@ export interface GapReport {
   readonly keepMs: number
   /** The latest first. */
   readonly gaps: readonly NodeGap[]
-  /** How many bytes of revisions this node would record for a revert. Version 0.6.0 does not report it. */
-  readonly revertRoomBytes?: number
+  /** How many bytes of revisions this node would record for a revert. */
+  readonly revertRoomBytes: number
 }
 
 type Manifests = ReadonlyMap<OriginId, Manifest>
@@ -36,7 +36,7 @@ const GAPS_MAX = 200
 /** The writes of a healthy member arrive within this time. */
 const LAG_MS_MAX = 5_000
 
-export function gapReport(context: ReplicaContext, prefix: string): GapReport {
+export function gapReport(context: ReplicaContext, prefix: string): Omit<GapReport, 'revertRoomBytes'> {
   const { options, state } = context
   const nowMs = unixMsFromHlc(state.clock.last)
   const manifests = manifestsOf(context)
@@ -67,7 +67,7 @@ function covers(recorded: readonly string[], prefix: string): boolean {
   return recorded.some((one) => prefix.startsWith(one))
 }
 
-/** The periods in which runs have written without recording all of `prefixes`, or whose revisions have expired. */
+/** The rule `known`: the periods in which runs have written without recording all of `prefixes`, or whose revisions have expired. */
 function gapsOfRuns(
   { state }: ReplicaContext,
   manifests: Manifests,

@@ -61,7 +61,7 @@ export class HandOver {
   #ask(now: Now): void {
     const { membership, effects } = this.#context
     this.#retryMs = now.monoMs + RETRY_MS
-    // Peers of older versions may have replaced this node's link with one to a duplicate node.
+    // Without a link, nobody could confirm the writes.
     if (this.peers().length === 0) for (const name of membership.topology.names) effects.dial(name)
     const lacking = this.peers().filter((peer) => !this.isConfirmedBy(peer))
     this.#durabilityQueries.ask(lacking)

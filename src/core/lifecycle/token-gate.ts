@@ -42,7 +42,7 @@ export class TokenGate {
     if (this.#staysOpen) return
     this.#isRefused = this.#context.seeds.isRefusedByNode(nowMs)
     for (const [peer, linkedMs] of this.#awaited) {
-      // From an earlier version, revocations arrive only with the rest of its data.
+      // A catch-up includes the peer's revocations.
       const hasCaughtUp = isReady || readiness.hasCaughtUpWith(peer)
       const isAwaited = this.#revocations.isBehind(peer) || (!hasCaughtUp && this.#mayHaveMore(peer, nowMs - linkedMs))
       if (!isAwaited) this.#awaited.delete(peer)

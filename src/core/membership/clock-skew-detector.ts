@@ -83,7 +83,7 @@ export class ClockSkewDetector {
 
   /** Whether the heartbeat comes from a clock that is too far behind, or has been delayed for as long. */
   seemsBehind({ wallMs }: Heartbeat, now: Now): boolean {
-    // The first heartbeat of an earlier version has no clock.
+    // An initial heartbeat has no clock.
     return wallMs > 0 && now.wallMs - wallMs > this.#limitMs
   }
 

@@ -10,9 +10,11 @@ import {
   INVALID_PROOF,
   LACKS_SECRET,
   NO_KEYED_NODE,
+  OLDER_PEER,
   OTHER_SECRET,
   PROTOCOL_ERROR,
   SILENT_NAME_SERVERS,
+  UPGRADE_FIRST,
 } from './dial-reasons.ts'
 import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 
@@ -20,7 +22,7 @@ import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [
   [[NO_ROOM_FOR_MEMBER], 'forget the members that will not return'],
   [['belongs to cluster'], 'correct the seed or the cluster name'],
-  [['older version', 'newer version'], 'upgrade the older node'],
+  [[OLDER_PEER], UPGRADE_FIRST],
   [[OTHER_SECRET, LACKS_SECRET], 'give both nodes the same secret'],
   [[CLOCK_BEHIND, CLOCK_AHEAD], 'synchronize the clocks of both machines'],
   [[INVALID_PROOF], 'compare the clocks and the settings of both nodes'],

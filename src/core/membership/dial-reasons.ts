@@ -4,6 +4,7 @@
  */
 
 import { type DialCause, REFUSED, type RefusalCause } from '../ports.ts'
+import { OLDEST_VERSION } from '../protocol/release.ts'
 import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 
 export const OTHER_SECRET = 'the node has another secret'
@@ -15,8 +16,9 @@ export const FOREIGN_TLS: string = `${NO_KEYED_NODE}: another TLS server answers
 export const CLOCK_BEHIND = 'the clock of the dialling node is too far behind that of the other'
 export const CLOCK_AHEAD = 'the clock of the dialling node is too far ahead of that of the other'
 export const INVALID_PROOF = 'the proof of the dialling node is invalid'
-/** Versions before 0.7.0 answer every invalid proof with `LACKS_SECRET`. */
-export const UNEXPLAINED_PROOF: string = `${INVALID_PROOF}: the clocks, secrets or cluster names differ`
+export const OLDER_PEER: string = `it is older than ${OLDEST_VERSION}`
+export const NEEDS_NEWER_PEERS: string = `this node needs peers of ${OLDEST_VERSION} or later`
+export const UPGRADE_FIRST: string = `upgrade all nodes to ${OLDEST_VERSION} first`
 export const SILENT_NAME_SERVERS = 'no answer from the name servers'
 
 /** Begins the reason with which either side closes a link that carries invalid frames. */

@@ -5,16 +5,16 @@ import type { Effects } from '../state/effects.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { PendingRecords } from '../state/pending-records.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
-import type { FeatureSupport } from './feature-support.ts'
 import type { Member } from './member-table.ts'
 import type { Membership } from './membership.ts'
+import type { MetMembers } from './met-members.ts'
 
 export interface MembershipContext {
   readonly options: ReplicaOptions
   readonly run: OwnRun
   readonly state: ReplicaState
   readonly membership: Membership
-  readonly featureSupport: FeatureSupport
+  readonly metMembers: MetMembers
   readonly pendingRecords: PendingRecords
   readonly effects: Effects
   /** The peers with an open link. */

@@ -31,8 +31,7 @@ export class Removals {
 
   take(all: readonly Entry[], shortage: Shortage, now: Now): void {
     const { store } = this.#context.state
-    // Between healthy members only garbage differs. Removing it immediately is invisible to readers, and avoids a
-    // record type that older versions cannot read.
+    // Between healthy members only garbage differs. Removing it immediately is invisible to readers.
     const isGarbage = ({ key }: Entry): boolean => {
       const value = store.borrow(key)
       return value !== undefined && collectableFrom(value) <= this.floor && store.isLapsed(value)

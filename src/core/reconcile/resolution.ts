@@ -218,7 +218,7 @@ export class Resolution {
   }
 }
 
-/** The greatest entry of a key. Earlier versions may send two: the visible one, and one with a future timestamp. */
+/** The greatest entry of a key. */
 export function greatestOf(entries: readonly Entry[], key: string): Entry | undefined {
   return entries.filter((entry) => entry.key === key).reduce<Entry | undefined>(mergeEntry, undefined)
 }

@@ -62,7 +62,7 @@ export class StagedEntries {
   push(entry: Entry): void {
     const row = this.#table.rowOf(entry.key)
     const former = row < 0 ? undefined : this.#table.records.borrowAt(row, entry.key)
-    // Nodes of earlier versions send two entries of some keys.
+    // Logs of earlier versions have two staged entries of some keys.
     if (former !== undefined && compareEntries(former, entry) >= 0) return
     if (former === undefined) this.#families.add(entry.key, this.#table.add(entry))
     else this.#table.records.replace(row, entry)

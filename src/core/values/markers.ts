@@ -1,7 +1,7 @@
 /**
  * A marker is a single entry that deletes a large value or sets its expiry, however many elements the value has. It
  * hides entries from readers, and the upkeep removes them later. Each run writes its own markers. A marker contains a
- * JSON object, which older versions interpret as an empty shard.
+ * JSON object.
  */
 
 import { type Entry, type EntryHead, type LiveEntry, REMOVED, type Version } from '../model/entry.ts'

@@ -5,14 +5,8 @@
 
 import type { Access, Secret } from '../../access/secret.ts'
 import { checkToken, EXPIRED, NOT_YET_VALID, signToken, UNKNOWN_SIGNER } from '../../access/token.ts'
-import {
-  CLOCK_AHEAD,
-  CLOCK_BEHIND,
-  INVALID_PROOF,
-  OTHER_SECRET,
-  UNEXPLAINED_PROOF,
-} from '../../core/membership/dial-reasons.ts'
-import { type Clock, REFUSED } from '../../core/ports.ts'
+import { CLOCK_AHEAD, CLOCK_BEHIND, INVALID_PROOF, OTHER_SECRET } from '../../core/membership/dial-reasons.ts'
+import type { Clock } from '../../core/ports.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
 import type { DialFailure } from '../../core/protocol/step.ts'
 
@@ -60,8 +54,6 @@ export class PeerProof {
   /** Corrects the cause of a dial that has sent a token, so that it means the same as over `ws://`. */
   explain(address: string, failure: DialFailure): DialFailure {
     if (failure.kind !== 'refused' || this.#secretFor(address) === undefined) return failure
-    // An earlier version mistakes a refused token for a missing one.
-    if (failure.refusal === 'lacksSecret') return { ...failure, refusal: 'other', reason: REFUSED + UNEXPLAINED_PROOF }
     // Over `ws://`, this node would have tried again without a secret.
     const isOpen = this.#options.access.secrets().acceptsNone
     return failure.refusal === 'otherSecret' && isOpen ? { ...failure, refusal: 'lacksSecret' } : failure

@@ -100,13 +100,13 @@ const KINDS: {
   listRequest: { number: NUMBER, channelKind: oneOf(CHANNEL_KINDS), prefix: NAME },
   listing: { number: NUMBER, names: optional(list(NAME, LISTED_NAMES_MAX)) },
 }
-/** The position of a kind is its number on the wire. Older versions send 3 to 5, which are ignored. */
+/** The position of a kind is its number on the wire. The numbers 3 to 5 are unused. */
 const KIND = oneOf(['message', 'question', 'answer', 'retired', 'retired', 'retired', 'listRequest', 'listing'])
 
 export function encodeSignalContent(message: SignalContent): Uint8Array {
   const content = packFrame([KIND.pack(message.kind), ...packFields(KINDS[message.kind] as AnyFields, message)])
   if (message.kind !== 'message') return content
-  // Further arrays, since earlier versions read only those that they know, and with exactly these fields.
+  // Further arrays, since the previous release reads the first one with exactly these fields.
   const rest = message.restHash === undefined ? [] : [packFrame([HASH.pack(message.restHash)])]
   return Buffer.concat([content, packFrame(packVectorWithOrigins(message.after)), ...rest])
 }

@@ -1,9 +1,8 @@
 /** A remote `getMany` shows one instant of one node. */
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { decodeClientFrame, decodeNodeFrame, encodeNodeFrame } from '../../../src/wire/client/codec.ts'
-import { MemoryEnd } from '../../support/memory-net.ts'
-import { A, B, connected, withTwoNodes } from '../../support/virtual-client.ts'
+import { describe, expect, it } from 'vitest'
+import type { MemoryEnd } from '../../support/memory-net.ts'
+import { A, B, connected } from '../../support/virtual-client.ts'
 
 const KEYS = Array.from({ length: 44 }, (_, at) => `k${at}`)
 const large = (letter: string): string => letter.repeat(1_000_000)
@@ -52,21 +51,6 @@ describe('a remote getMany', () => {
     host.put(KEYS, 'b')
     end.resume()
     expect(await time.result(letters)).toBe('b'.repeat(KEYS.length))
-  })
-
-  it('sends single gets to an older node, also if it was called before the hello', async () => {
-    const { send } = MemoryEnd.prototype
-    const spy = vi.spyOn(MemoryEnd.prototype, 'send').mockImplementation(function (this: MemoryEnd, frame) {
-      const [message] = this.remote === 'client' ? decodeNodeFrame(frame) : []
-      send.call(this, message?.kind === 'hello' ? encodeNodeFrame({ ...message, features: [] }) : frame)
-    })
-    onTestFinished(() => spy.mockRestore())
-    const { time, net, a, kv } = withTwoNodes()
-    a.put('k', 'v')
-    expect(await time.result(kv.getMany(['none', 'k']))).toEqual([undefined, 'v'])
-    expect(await time.result(kv.getMany(['k', 'none']))).toEqual(['v', undefined])
-    const requests = net.ends[0]?.sent.flatMap((frame) => decodeClientFrame(frame))
-    expect(requests?.filter(({ kind }) => kind === 'get')).toHaveLength(4)
   })
 
   it('discards the replies of a node that fails halfway', async () => {

@@ -13,7 +13,7 @@ function routeOver(urls: readonly string[]) {
   const time = new VirtualTime()
   const open = new Map<string, { pending: number }>()
   const lineTo = (url: string): Line => {
-    const node = { name: url, cluster: 'c', founders: ['f'], features: ['agree'] }
+    const node = { name: url, cluster: 'c', founders: ['f'] }
     const calls = { url, pending: 0, failAll() {} }
     open.set(url, calls)
     const store = { close: async () => void open.delete(url) }

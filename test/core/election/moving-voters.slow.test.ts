@@ -116,20 +116,6 @@ describe('an operator', () => {
       expect(outcomeOf(alone[0]!, set('abc'), 100, alone)).toBe('done')
     },
   )
-
-  it('cannot move a seat to an older node, which is sent no reconfiguration messages', () => {
-    const [a, b, c, old] = ['a', 'b', 'c', 'old'].map((name) => ReplicaBench.ready(name))
-    old!.features = ['touch', 'values', 'elements', 'agree']
-    const nodes = [a!, b!, c!, old!]
-    linkAll(...nodes)
-    run(2_000, ...nodes)
-    a!.agree('k')
-    const heard = new Set<string>()
-    deliverOnly(nodes, (to, { kind }) => to !== 'old' || Boolean(heard.add(kind)))
-    expect(votersOf(old!)).toBe('abc')
-    expect([...heard]).toEqual(['seats'])
-    expect(outcomeOf(a!, { kind: 'nameVoters', nodes: ['old'], isAgain: false }, 100, nodes)).toBe('ERR_NOT_ALLOWED')
-  })
 })
 
 describe('a reconfiguration', () => {
@@ -233,9 +219,10 @@ describe('a voter that leaves', () => {
   })
 
   it('stays a member and a voter if no member can take its seat', () => {
-    const [a, b] = automatic(['a', 'b'] as const)
-    b.features = ['touch', 'values', 'elements', 'agree']
-    a.link(b)
+    const [a] = automatic(['a'] as const)
+    const b = ReplicaBench.ready('b', { replica: { hasSeeds: true, address: '' } })
+    linkAll(a, b)
+    run(5_000, a, b)
     expect(outcomeOf(a, { kind: 'leave' }, 31_000, [a, b])).toBe('ERR_TIMEOUT')
     expect([...a.reasons.values()].at(-1)).toContain('it is still a voter')
     expect(quorumOf(a)).toMatchObject({ exists: true, available: ['a'] })

@@ -33,13 +33,6 @@ describe('the choice of voters', () => {
     ['waits for a voter with a disk', { A: 'away', B: 'present', C: 'present' }, 'D', 'BCD later'],
     ['does not shrink for a voter that may return', { A: 'away', B: 'present', C: 'present' }, '', 'stay'],
     ['shrinks when a second voter stops', { A: 'stopped', B: 'stopped', C: 'present' }, 'de', 'C now'],
-    [
-      'does not shrink while an older version keeps the quorum',
-      { A: 'outdated', B: 'stopped', C: 'present' },
-      '',
-      'stay',
-    ],
-    ['replaces a voter of an older version', { A: 'outdated', B: 'present', C: 'present' }, 'D', 'BCD later'],
     ['moves no seat from a disk into memory for a restart', { A: 'stopped', B: 'present', C: 'present' }, 'd', 'stay'],
     ['moves a seat from memory to a disk', { a: 'present', b: 'present', c: 'present' }, 'D', 'Dbc later'],
     ['grows to three', { a: 'present' }, 'bc', 'abc now'],

@@ -12,11 +12,10 @@ import {
   revisionKeyOf,
 } from '../../../src/core/history/revision.ts'
 import { liveEntry } from '../../../src/core/model/entry.ts'
-import { GAP_REPORTS, isHistoryKey, isRevisionKey, MANIFESTS } from '../../../src/core/model/history-key.ts'
+import { GAP_REPORTS, isRevisionKey, MANIFESTS } from '../../../src/core/model/history-key.ts'
 import { HLC_MAX } from '../../../src/core/model/hybrid-clock.ts'
 import { checkKey } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { FEATURES } from '../../../src/core/protocol/features.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -278,16 +277,6 @@ describe('a gap is reported', () => {
     for (const node of nodes) node.write('other', node.name)
     runHeartbeats(2, ...nodes)
     expect(gapReport(nodes[0].replica, '').gaps).toMatchObject([{ cause: 'unrecorded', node: 'c' }])
-  })
-
-  it('while a member has an older version, which gets no entry of the history', () => {
-    const [a, b] = [recording('a'), ReplicaBench.ready('b')]
-    b.features = FEATURES.filter((feature) => feature !== 'keyHistory')
-    linkAll(a, b)
-    a.write('shop/k', '1')
-    runHeartbeats(2, a, b)
-    expect(b.replica.store.all().filter(({ key }) => isHistoryKey(key))).toEqual([])
-    expect(causes(a)).toEqual(['unrecorded'])
   })
 
   it('for the time whose revisions have expired', () => {

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { TOGETHER_MS } from '../../../src/core/election/base/election-ports.ts'
 import { MEET_MS } from '../../../src/core/lifecycle/readiness.ts'
-import { OLDER_PEER_MS, SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
+import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
 import { cluster } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverAll, linkAll, memberUpdateOf, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -23,14 +23,6 @@ function confirmAmong(...benches: readonly ReplicaBench[]): void {
   deliverAll(...benches)
   for (const bench of benches) bench.sync()
   deliverAll(...benches)
-}
-
-function withOlderPeer(): readonly [ReplicaBench, ReplicaBench] {
-  const [node, older] = cluster(['a', 'b'] as const)
-  older.features = older.features.filter((feature) => feature !== 'stopping')
-  node.link(older)
-  node.write('k', 'v')
-  return [node, older]
 }
 
 describe('nodes that shut down together', () => {
@@ -107,23 +99,6 @@ describe('nodes that shut down together', () => {
     c.step({ kind: 'dialRefused', address: 'ws://a' })
     runHeartbeats(30, c)
     expect(c.replica.members.get('a')).toBeUndefined()
-  })
-
-  it('trust a peer of an older version only if it keeps running', () => {
-    const [node, older] = withOlderPeer()
-    beginToStop(node)
-    expect(node.bodies('stopping')).toEqual([])
-    confirmAmong(node, older)
-    expect(mayStop(node)).toBe(false)
-    node.advance(OLDER_PEER_MS)
-    expect(mayStop(node)).toBe(true)
-  })
-
-  it('confirm nothing to a peer of an older version', () => {
-    const [node, older] = withOlderPeer()
-    beginToStop(node)
-    node.receive(older, { kind: 'durabilityQuery', number: 1, writes: [] })
-    expect(node.bodies('durabilityReply')).toEqual([])
   })
 })
 

@@ -348,14 +348,4 @@ describe('the rule `omit`', () => {
     expect(c.replica.counters.deepPullsCommitted).toBe(1)
     expect(c.read('ended0000')).toBeDefined()
   })
-
-  it('sends all values to a requester without the feature', () => {
-    const [a, b, c] = absentMember()
-    const bodies = reconcile(a, b, c, () => {
-      bringBack(c, a)
-      a.step({ kind: 'linkUp', peer: 'c', heartbeat: c.replica.heartbeat, features: ['touch', 'values'] })
-    })
-    expect(valueBytesIn(bodies)).toBe(21_000)
-    expect(bodies.some(({ kind }) => kind === 'leanEntriesReply')).toBe(false)
-  })
 })

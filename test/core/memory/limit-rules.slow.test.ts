@@ -71,14 +71,6 @@ describe('the rule `smallest`', () => {
     runHeartbeats(20, a, c)
     expect([a, restarted(a, a.records)].map(limitOf)).toEqual(new Array(2).fill([undefined, undefined]))
   })
-
-  it('sends no message about memory to a peer without the feature', () => {
-    const [a, old] = [ReplicaBench.ready('a', LIMITED), ReplicaBench.ready('old')]
-    a.step({ kind: 'linkUp', peer: 'old', heartbeat: old.replica.heartbeat, features: ['touch', 'values'] })
-    a.step({ kind: 'setMemoryLimit', bytes: 2 * LIMIT })
-    a.advance(1_200)
-    expect(a.bodies('memoryLimits')).toEqual([])
-  })
 })
 
 describe('the rule `refuse`', () => {
@@ -292,9 +284,9 @@ describe('the rule `room`', () => {
     a.sync()
     linkAll(a, b)
     while (newValuesOf(b) < 10) expect(deliverOnce(a, b)).toBe(true)
-    // An older version resumes no exchange.
-    a.features = a.features.filter((feature) => feature !== 'resume')
-    b.link(a)
+    // As if a had dropped its snapshot, so that the pull cannot be resumed.
+    const { exchange } = b.bodies('pull')[0] ?? expect.unreachable()
+    b.receive(a, { kind: 'exchangeEnded', exchange })
     unlinkAll(a, b)
     linkAll(a, b)
     // As if a had collected garbage early, which makes the next pull unsafe.

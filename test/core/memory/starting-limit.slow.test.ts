@@ -42,7 +42,11 @@ describe('a joining node', () => {
   ])('stops with a limit below the data of a cluster that %s it, and evicts nothing', (_, reports) => {
     const { a, b } = pairWith(CACHE)
     const small = newcomer('small', a, { ...CACHE, memoryBytesMax: 30_000 })
-    if (!reports) small.features = ['memory']
+    const step = small.step.bind(small)
+    small.step = (input) => {
+      const isReport = input.kind === 'message' && input.message.body.kind === 'memoryUse'
+      if (reports || !isReport) step(input)
+    }
     meet(small, a, b)
     expect(small.stops).toEqual(STOPPED)
     expect(a.replica.memory.report.limitBytes).toBe(LIMIT)
@@ -205,24 +209,6 @@ describe('a default limit below the data', () => {
     meet(c, a, b)
     expect(c.stops).toEqual([])
     expect(c.replica.memory.report.ownLimitBytes).toBe(SMALL_DEFAULT.raisedLimitBytesMin)
-  })
-
-  it('is raised on a node without a disk that joins a version without limits', () => {
-    const { a, b } = pairWith({ pieceBytesMax: 1_000 })
-    const c = newcomer('c', a, SMALL_DEFAULT)
-    for (const node of [a, b, c]) node.features = []
-    meet(c, a, b)
-    expect(c.stops).toEqual([])
-    expect(refusalOf(c, put('new'))).toBeUndefined()
-  })
-
-  it('stops a node without a disk whose container is too small for the data of a version without limits', () => {
-    const { a, b } = pairWith({ pieceBytesMax: 1_000 })
-    const c = newcomer('c', a, { ...SMALL_DEFAULT, raisedLimitBytesMin: 30_000 })
-    for (const node of [a, b, c]) node.features = []
-    meet(c, a, b)
-    expect(c.stops).toEqual(STOPPED)
-    expect(c.replica.memory.report.ownLimitBytes).toBe(30_000)
   })
 
   it('is not raised on a node that has been filled up to it', () => {

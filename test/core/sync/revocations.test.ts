@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest'
 import { REVOKED_PREFIX } from '../../../src/core/model/key.ts'
-import { FEATURES } from '../../../src/core/protocol/features.ts'
 import { cluster } from '../clusters.ts'
 import { checkpointOf, keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -123,36 +122,6 @@ describe('clients with a token', () => {
     unlinkAll(a, b)
     expect(b.replica.startup.awaitsRevocations).toBe(true)
     runHeartbeats(5, b)
-    expect(b.replica.startup.awaitsRevocations).toBe(false)
-  })
-
-  it('wait until a starting node has caught up with an earlier version', () => {
-    const [a, b] = afterAbsence()
-    a.features = FEATURES.filter((feature) => feature !== 'revocations')
-    b.features = a.features
-    linkAll(a, b)
-    runWithoutData(6, a, b)
-    expect(knowsEarly(b)).toBe(false)
-    expect(b.replica.startup.awaitsRevocations).toBe(true)
-    runHeartbeats(10, a, b)
-    expect(b.replica.startup.awaitsRevocations).toBe(false)
-  })
-
-  it('wait for what an earlier version has revoked during a long pull', () => {
-    const [a, b] = afterAbsence()
-    a.features = FEATURES.filter((feature) => feature !== 'revocations')
-    b.features = a.features
-    linkAll(a, b)
-    while (a.bodies('piece').length === 0 && deliverOnce(a, b));
-    const delayed = a.sent.splice(0)
-    a.write(`${KEY}2`, '1')
-    runWithoutData(3, a, b)
-    a.sent = delayed
-    deliverOnce(a, b)
-    expect(b.read(KEY)).toBe('1')
-    expect(b.read(`${KEY}2`)).toBeUndefined()
-    expect(b.replica.startup.awaitsRevocations).toBe(true)
-    runHeartbeats(3, a, b)
     expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 

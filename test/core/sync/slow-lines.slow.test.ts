@@ -95,16 +95,6 @@ describe('a pull whose link breaks', () => {
     expect(hub.replica.memory.report.transferBytes).toBe(0)
   })
 
-  it('ends at once if the peer is too old to resume it', () => {
-    const [hub, old] = cluster(['hub', 'old'] as const, SMALL)
-    unlinkAll(hub, old)
-    fill(old, 's')
-    old.features = old.features.filter((feature) => feature !== 'resume')
-    begin(hub, old)
-    unlinkAll(hub, old)
-    expect(hub.replica.memory.report.transferBytes).toBe(0)
-  })
-
   it('is reported with its progress', () => {
     const { hub, slow } = uploading()
     expect(catchUpsOf(hub)).toMatchObject([{ from: 'slow', state: 'receiving', elapsedMs: 1_000 }])

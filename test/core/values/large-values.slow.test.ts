@@ -3,11 +3,9 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { freshIndex } from '../../../sim/oracle/fresh-index.ts'
-import { isMarkerKey } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf, scoreOf } from '../../../src/core/values/counter.ts'
-import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
 import { collectionOf, type Value } from '../../../src/core/values/value.ts'
 import { depth } from '../../support/depth.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
@@ -328,31 +326,6 @@ describe('a large value', () => {
       runHeartbeats(1, a, b)
     }
     expect(b.replica.store.heldCount).toBeLessThan(300)
-  })
-
-  it('reports each new expiry to older versions by a touch', () => {
-    const [a, b] = filled()
-    a.change(touch(5_000))
-    a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch', 'values'] })
-    for (const change of [touch(9_000), touch(undefined)]) {
-      a.change(change)
-      const told = a.replica.store
-        .all()
-        .filter((entry) => entry.expiresAt !== 0)
-        .map(expiryOf)
-        .reduce(winningExpiry)
-      expect(told.askedAt > 0).toBe(true)
-      expect(told.expiresAt).toEqual(a.value(key).expiry.expiresAt)
-    }
-  })
-
-  it('gets no marker while a member has a version that ignores markers', () => {
-    const [a, b] = filled()
-    a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch', 'values'] })
-    a.change(touch(5_000))
-    a.change(DELETE)
-    expect(sizes(a)).toEqual([0])
-    expect(a.replica.store.all().some((entry) => isMarkerKey(entry.key))).toBe(false)
   })
 })
 

@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest'
 import { isMarker, isRequestKey } from '../../../src/core/model/hidden-key.ts'
-import { FEATURES } from '../../../src/core/protocol/features.ts'
 import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
 import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import { cluster } from '../clusters.ts'
@@ -96,14 +95,6 @@ describe('a request for an expiry', () => {
       a.change(touch(ttlMs))
       expect((a.replica.store.stored('k')?.expiresAt ?? 1) % 2).toBe(0)
     }
-  })
-
-  it('is not recorded while a member has a version that would not replace the record', () => {
-    const [a, b] = cluster(['a', 'b'] as const)
-    b.features = FEATURES.filter((feature) => feature !== 'requests')
-    a.link(b)
-    a.change(add(), touch(60_000))
-    expect(holdsRequest(a)).toBe(false)
   })
 })
 

@@ -5,7 +5,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import { readCounter } from '../../../src/core/values/counter.ts'
 import { readParts } from '../../../src/core/values/reading.ts'
 import { cluster, contentHash } from '../clusters.ts'
-import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { deliverAll, linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
 const add = (key: string, by = 1, element = ''): Change => ({ kind: 'add', key, element, by })
@@ -252,15 +252,5 @@ describe('a merged value', () => {
     const options = { idempotencyKey: { client: 'c', request: 1 }, triedForMs: 10, triedAtRun: 'anotherrun' }
     a.step({ kind: 'write', op: 901, changes: [set('plain', 'x'), add('n', 4)], options })
     expect(a.refusals).toMatchObject([{ op: 901, code: 'ERR_UNREACHABLE', maybeApplied: true }])
-  })
-
-  it('cannot be written for the first time until every member supports merged values', () => {
-    const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
-    a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch'] })
-    expect(a.change(add('n'))).toBeUndefined()
-    expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_UNREACHABLE'])
-    a.write('plain', 'v')
-    a.link(b)
-    expect(a.change(add('n'))).toEqual([1])
   })
 })

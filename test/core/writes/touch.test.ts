@@ -189,20 +189,4 @@ describe('a touch', () => {
     runHeartbeats(10, a)
     expect(a.replica.store.held('k')).toBeUndefined()
   })
-
-  it('is refused because of an older member only until the first touch is stored', () => {
-    const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
-    a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: [] })
-    b.step({ kind: 'linkUp', peer: 'a', heartbeat: a.replica.heartbeat, features: ['touch'] })
-    deliverAll(a, b)
-    a.write('k', 'v')
-    deliverAll(a, b)
-    touch(a, 'k', HOUR)
-    expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_UNREACHABLE'])
-    touch(b, 'k', HOUR)
-    deliverAll(a, b)
-    touch(a, 'k', 2 * HOUR)
-    expect(a.refusals).toHaveLength(1)
-    expect(expiryOf(a, 'k')).toBeGreaterThan(a.wallMs + HOUR)
-  })
 })

@@ -95,7 +95,7 @@ export class LeaseWatcher implements VoterCall {
       this.#ports.send(node, { kind: 'tokenQuery', ...this.#question(monoMs) })
     }
     const { token, askedMs } = this.#leader
-    // Older versions do not answer, so fall back to the voters' number.
+    // The holder's node may be out of reach, so fall back to the voters' number.
     return token ?? (monoMs < askedMs + POLL_MS ? undefined : number)
   }
 }

@@ -183,7 +183,7 @@ export class OwnSeat {
     // Handling a postponed request of the released attempt would save its state on this voter alone.
     const isReleased = (message: ToVoter): boolean => message.kind === 'hold' && message.attempt === release.attempt
     this.#postponed = this.#postponed.filter(({ message }) => !isReleased(message))
-    // The snapshot may be older than the release, and nodes of older versions do not repeat it.
+    // The snapshot may be older than the release, and its sender may not live to repeat it.
     this.#postpone(from, release, now)
   }
 

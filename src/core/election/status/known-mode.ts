@@ -48,7 +48,7 @@ export class KnownMode {
   learn(mode: ListMode): void {
     const known = this.#mode
     const order = mode.epoch - known.epoch || mode.number - known.number
-    // On a tie, automatic wins: voters of older versions start without the configuration that the others have.
+    // On a tie, automatic wins: a voter may start without the configuration that the others have.
     if (order > 0 || (order === 0 && mode.isAutomatic)) this.#mode = mode
     if (!mode.isAutomatic || this.#descendsFromAutomatic(mode.epoch)) return
     this.#automaticEpoch = mode.epoch

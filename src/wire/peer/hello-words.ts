@@ -1,14 +1,14 @@
 /**
- * The words of a hello. They announce the sender's features, its founders and other facts about it, or carry a token
- * that proves the cluster's secret. PROTOCOL.md defines them. Older versions ignore words that they do not know.
+ * The words of a hello. They announce the sender's release, its founders and other facts about it, or carry a token
+ * that proves the cluster's secret. PROTOCOL.md defines them. A receiver ignores words that it does not know.
  */
 
-import { invariant } from '../../core/errors.ts'
 import { isAcceptedOrigin, type OriginId } from '../../core/model/origin.ts'
-import { FEATURES, type FeatureWord, featuresFor, isKnownTo, type PeerFeature } from '../../core/protocol/features.ts'
-import { FEATURES_MAX, LABEL_CHARS_MAX } from '../encoding/limits.ts'
+import { type Release, releaseName, releaseOf } from '../../core/protocol/release.ts'
+import { HELLO_WORDS_MAX } from '../encoding/limits.ts'
+import { FIXED_BITS, LAST_UNNAMED_RELEASE, WORDS_FOR_PEERS } from './fixed-words.ts'
 
-/** The words that describe the sender's process rather than its version, in their order in a hello. */
+/** The words that describe the sender's process rather than its release, in their order in a hello. */
 export const PEER_FACTS = [
   // It keeps nothing on disk.
   'volatile',
@@ -23,12 +23,13 @@ export const PEER_FACTS = [
 ] as const
 export type PeerFact = (typeof PEER_FACTS)[number]
 
-/** The features and facts that a peer has announced. */
+/** What a peer has announced about its process. */
 export interface PeerWords {
-  has(word: PeerFeature | PeerFact): boolean
+  readonly release: Release
+  has(fact: PeerFact): boolean
 }
 
-interface HelloFeatures {
+interface ClusterWords {
   /**
    * The runs that founded the sender's cluster. Empty: the sender has not joined yet. `undefined`: it does not know.
    */
@@ -40,58 +41,49 @@ interface HelloFeatures {
 const KNOWS_FOUNDERS = 'founders'
 const FOUNDER = 'founder:'
 const SEED_DIAL = 'seed'
-/** The fullest hello has these words beside its features: all facts, `seed`, `founders` and the oldest founder. */
-const RESERVED_WORDS = PEER_FACTS.length + 3
-/** A hello has room for few words, so the features of later releases share one, as in `more:first,second`. */
-const LAST_UNPACKED_RELEASE = '0.7.0'
-const PACKED = 'more:'
+const RELEASE_WORD = /^release:(\d{1,2})\.(\d{1,2})$/
 const RUN = 'run:'
 const DELAY = 'delay:'
 const PROOF = 'proof:'
 /** A word has at most 256 characters. */
 const PROOF_CHARS = 240
 
-/** The words of a hello to a peer. Every version refuses more than `FEATURES_MAX`, so the youngest founders make room. */
+/** The words of a hello to a peer. Every release refuses more than `HELLO_WORDS_MAX`, so the youngest founders make room. */
 export function formatPeerWords(
-  { founders, isSeedDial }: HelloFeatures,
+  { founders, isSeedDial }: ClusterWords,
   facts: Readonly<Partial<Record<PeerFact, boolean>>> = {},
 ): readonly string[] {
-  const features = formatFeatures(featuresFor('peers'))
-  // Without a founder, peers would take this node for a joining one, and link with it whatever its cluster.
-  invariant(features.length + RESERVED_WORDS <= FEATURES_MAX, 'a founder fits into every hello')
   const words = [
-    ...features.slice(0, FEATURES.length),
+    ...WORDS_FOR_PEERS.slice(0, FIXED_BITS),
     ...(isSeedDial ? [SEED_DIAL] : []),
-    ...features.slice(FEATURES.length),
+    ...WORDS_FOR_PEERS.slice(FIXED_BITS),
     ...PEER_FACTS.filter((fact) => facts[fact]),
   ]
-  return [...formatFounders(founders).slice(0, FEATURES_MAX - words.length), ...words]
+  return [...formatFounders(founders).slice(0, HELLO_WORDS_MAX - words.length), ...words]
 }
 
-export function parsePeerWords(words: readonly string[]): HelloFeatures & { readonly announced: PeerWords } {
+export function parsePeerWords(words: readonly string[]): ClusterWords & { readonly announced: PeerWords } {
   return {
     founders: parseFounders(words),
     isSeedDial: words.includes(SEED_DIAL),
-    announced: new Set(parseFeatures(words)),
+    announced: { release: parseRelease(words, WORDS_FOR_PEERS), has: (fact) => words.includes(fact) },
   }
 }
 
-/** The words that announce these features. */
-export function formatFeatures(features: readonly FeatureWord[]): readonly string[] {
-  const unpacked = features.filter((feature) => isKnownTo(LAST_UNPACKED_RELEASE, feature))
-  const packed = features.filter((feature) => !unpacked.includes(feature))
-  if (packed.length === 0) return unpacked
-  const word = PACKED + packed.join(',')
-  invariant(word.length <= LABEL_CHARS_MAX, 'the packed features fit into one word')
-  return [...unpacked, word]
+/**
+ * The release of the sender. Hellos before 0.10 do not name it, and count as 0.9 if they have all `fixedWords`. To a
+ * peer, 0.7 and 0.8 send the same words as 0.9. The result is 0 for the releases before.
+ */
+export function parseRelease(words: readonly string[], fixedWords: readonly string[]): Release {
+  for (const word of words) {
+    const [, major, minor] = RELEASE_WORD.exec(word) ?? []
+    if (minor !== undefined) return releaseOf(Number(major), Number(minor))
+  }
+  return fixedWords.every((word) => words.includes(word)) ? LAST_UNNAMED_RELEASE : 0
 }
 
-/** The plain words of a hello, with the packed features. Addresses and other words with a colon are left out. */
-export function parseFeatures(words: readonly string[]): readonly string[] {
-  return words.flatMap((word) => {
-    if (word.startsWith(PACKED)) return word.slice(PACKED.length).split(',')
-    return word === KNOWS_FOUNDERS || word.includes(':') ? [] : [word]
-  })
+export function formatRelease(release: Release): string {
+  return `release:${releaseName(release)}`
 }
 
 export function formatFounders(founders: readonly OriginId[] | undefined): readonly string[] {
@@ -122,7 +114,7 @@ export function parseInitialDelay(words: readonly string[]): number | undefined 
   return /^\d{1,5}$/.test(digits) ? Number(digits) : undefined
 }
 
-/** The features of a hello that only proves the secret. */
+/** The words of a hello that only proves the secret. */
 export function formatProof(token: string): readonly string[] {
   return token.match(new RegExp(`.{1,${PROOF_CHARS}}`, 'g'))?.map((part) => PROOF + part) ?? []
 }
