@@ -25,6 +25,10 @@ describe('the release', () => {
     expect(releaseName(RELEASE)).toBe(version.replace(/\.\d+$/, ''))
   })
 
+  it('is in the fullest hello', () => {
+    expect(parsePeerWords(FULLEST).announced.release).toBe(RELEASE)
+  })
+
   it('of a later node needs none of the fixed words', () => {
     expect(parseRelease(['release:1.0'], WORDS_FOR_PEERS)).toBe(100)
   })

@@ -4,9 +4,9 @@
  */
 
 import { isAcceptedOrigin, type OriginId } from '../../core/model/origin.ts'
-import { type Release, releaseName, releaseOf } from '../../core/protocol/release.ts'
+import { RELEASE, type Release, releaseName, releaseOf } from '../../core/protocol/release.ts'
 import { HELLO_WORDS_MAX } from '../encoding/limits.ts'
-import { FIXED_BITS, LAST_UNNAMED_RELEASE, WORDS_FOR_PEERS } from './fixed-words.ts'
+import { LAST_UNNAMED_RELEASE, WORDS_FOR_PEERS } from './fixed-words.ts'
 
 /** The words that describe the sender's process rather than its release, in their order in a hello. */
 export const PEER_FACTS = [
@@ -54,9 +54,9 @@ export function formatPeerWords(
   facts: Readonly<Partial<Record<PeerFact, boolean>>> = {},
 ): readonly string[] {
   const words = [
-    ...WORDS_FOR_PEERS.slice(0, FIXED_BITS),
+    formatRelease(RELEASE),
+    ...WORDS_FOR_PEERS,
     ...(isSeedDial ? [SEED_DIAL] : []),
-    ...WORDS_FOR_PEERS.slice(FIXED_BITS),
     ...PEER_FACTS.filter((fact) => facts[fact]),
   ]
   return [...formatFounders(founders).slice(0, HELLO_WORDS_MAX - words.length), ...words]
