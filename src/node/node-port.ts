@@ -29,7 +29,7 @@ import type { parseListen } from './node-options.ts'
 
 const STARTS = 'the node starts'
 
-/** The maximum number of concurrent peer and client links. Further ones are refused with HTTP 503. */
+/** The maximum number of clients, and separately that of links to peers. Further ones are refused with HTTP 503. */
 const CONNECTIONS_MAX = 10_000
 export const LINK_LIMITS: Readonly<Record<'frameBytesMax' | 'highWaterBytes' | 'lowWaterBytes', number>> = {
   frameBytesMax: FRAME_BYTES_MAX,

@@ -33,6 +33,10 @@ export class HttpConnection implements Holder, StreamReader {
   onRoom: (() => void) | undefined
   onWritten: (() => void) | undefined
   #waitingBytes = 0
+  /** The requests that lack their response, or the end of their body. */
+  #unfinishedCount = 0
+  /** The bytes that had arrived when the latest request finished. Any further byte begins another. */
+  #finishedBytes = 0
 
   constructor(socket: MeteredSocket) {
     this.socket = socket
@@ -53,6 +57,11 @@ export class HttpConnection implements Holder, StreamReader {
     return this.#waitingBytes > 0
   }
 
+  /** Whether the connection only waits for its next request. */
+  get isIdle(): boolean {
+    return this.#unfinishedCount === 0 && this.socket.receivedBytes === this.#finishedBytes
+  }
+
   resume(): void {
     this.onRoom?.()
   }
@@ -71,7 +80,8 @@ export class HttpConnection implements Holder, StreamReader {
   }
 
   answerInOrder(request: IncomingMessage, response: ServerResponse, answer: () => void): void {
-    response.on('finish', this.#answered)
+    this.#unfinishedCount++
+    response.on('finish', () => this.#answered(request))
     if (response.socket !== null) {
       answer()
       return
@@ -88,12 +98,19 @@ export class HttpConnection implements Holder, StreamReader {
     response.once('socket', () => nextTick(begin))
   }
 
-  readonly #answered = (): void => {
+  #answered(request: IncomingMessage): void {
+    if (request.complete) this.#finished()
+    else request.once('end', () => this.#finished())
     this.stateBytes = 0
     this.preparedBytes = 0
     this.onRoom = undefined
     this.onWritten = undefined
     this.account.update()
+  }
+
+  #finished(): void {
+    this.#unfinishedCount--
+    this.#finishedBytes = this.socket.receivedBytes
   }
 }
 

@@ -14,7 +14,7 @@ export interface PortOptions {
   readonly host: string
   /** 0 selects a free port. */
   readonly port: number
-  /** The maximum number of open links. An HTTP listener refuses further ones with status 503. */
+  /** The maximum number of clients, and separately that of peers. An HTTP listener refuses further ones with status 503. */
   readonly connectionsMax: number
   /** All ports of a node share it. */
   readonly budget: ConnectionBudget

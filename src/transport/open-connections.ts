@@ -1,10 +1,11 @@
-/** The links of a listener, and the connections of its HTTP clients. Their number is bounded. */
+/** The links of a listener, and the connections of its HTTP clients. Clients and peers are bounded separately. */
 
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ConnectionAccount } from '../budget/connection-account.ts'
 import { afterRealTime } from '../platform/real-timers.ts'
 import { STOPPING } from './close-reasons.ts'
+import type { HttpConnection } from './http-connection.ts'
 import { breakStream } from './http-requests.ts'
 import type { WsLink } from './ws-link.ts'
 
@@ -13,44 +14,50 @@ const STOP_GRACE_MS = 500
 
 export class OpenConnections {
   readonly #max: number
-  readonly #closeIdle: () => void
   readonly #links = new Map<WsLink, WebSocket>()
+  /** The links that do not belong to clients. */
+  readonly #peerLinks = new Set<WsLink>()
   /** Connections of HTTP clients that may use the node. */
-  readonly #admitted = new Map<Socket, ConnectionAccount>()
+  readonly #admitted = new Map<Socket, HttpConnection>()
 
-  /** `closeIdle` closes the connections that wait for their next request. */
-  constructor(max: number, closeIdle: () => void) {
+  /** `max` applies to the clients, and again to the peers. */
+  constructor(max: number) {
     this.#max = max
-    this.#closeIdle = closeIdle
   }
 
-  /** Whether the listener is still at its limit after closing idle connections. */
-  isFull(): boolean {
-    if (!this.#isOver()) return false
-    this.#makeRoom()
-    return this.#isOver()
+  get hasRoomForPeer(): boolean {
+    return this.#peerLinks.size < this.#max
   }
 
-  /** Admits a client to the budget, closing idle connections if necessary. Returns false if it still does not fit. */
-  admitToBudget(account: ConnectionAccount): boolean {
-    if (account.admit()) return true
-    this.#makeRoom()
-    return account.admit()
+  /** Admits a client to the port and the budget, closing idle HTTP clients if necessary. Returns false if it does not fit. */
+  admitClient(account: ConnectionAccount): boolean {
+    if (this.#hasRoomForClient && account.admit()) return true
+    this.#closeIdleClients()
+    return this.#hasRoomForClient && account.admit()
   }
 
-  addLink(link: WsLink, ws: WebSocket): void {
+  addLink(link: WsLink, ws: WebSocket, isClient: boolean): void {
     this.#links.set(link, ws)
-    ws.once('close', () => this.#links.delete(link))
+    if (!isClient) this.#peerLinks.add(link)
+    ws.once('close', () => {
+      this.#links.delete(link)
+      this.#peerLinks.delete(link)
+    })
   }
 
   /** Returns false if the connection does not fit. Calls `first` at its first admission. */
-  admit(socket: Socket, account: ConnectionAccount, first: () => void): boolean {
+  admit(socket: Socket, connection: HttpConnection, first: () => void): boolean {
     if (this.#admitted.has(socket)) return true
-    if (this.isFull() || !this.admitToBudget(account)) return false
-    this.#admitted.set(socket, account)
-    socket.once('close', () => this.#admitted.delete(socket))
+    if (!this.admitClient(connection.account)) return false
+    this.#admitted.set(socket, connection)
+    socket.once('close', () => this.removeHttp(socket))
     first()
     return true
+  }
+
+  /** The connection has closed, or becomes a link. */
+  removeHttp(socket: Socket): void {
+    this.#admitted.delete(socket)
   }
 
   breakStreams(): void {
@@ -69,17 +76,17 @@ export class OpenConnections {
     cancelCut()
   }
 
-  #makeRoom(): void {
-    if (this.#admitted.size === 0) return
-    this.#closeIdle()
-    for (const [socket, account] of this.#admitted) {
+  /** Not `server.closeIdleConnections`, which also closes a new connection before its first request, such as a health check. */
+  #closeIdleClients(): void {
+    for (const [socket, connection] of this.#admitted) {
+      if (connection.isIdle) socket.destroy()
       if (!socket.destroyed) continue
       this.#admitted.delete(socket)
-      account.close()
+      connection.account.close()
     }
   }
 
-  #isOver(): boolean {
-    return this.#links.size + this.#admitted.size >= this.#max
+  get #hasRoomForClient(): boolean {
+    return this.#links.size - this.#peerLinks.size + this.#admitted.size < this.#max
   }
 }

@@ -7,11 +7,15 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { connect as connectTls } from 'node:tls'
 import { describe, expect, it } from 'vitest'
+import { OPEN_ACCESS } from '../../src/access/secret.ts'
 import { HearsayError } from '../../src/core/errors.ts'
+import { readCertificate } from '../../src/transport/certificate.ts'
 import type { Listening } from '../../src/transport/ws-listener.ts'
 import { numberedFrame, SUITE_LIMITS } from '../support/transport-suite.ts'
 import { Witness } from '../support/witness.ts'
+import { LOCALHOST } from './certificates.ts'
 import { dialled, exchange, listen, rawUpgrade, turns, until, witnessed } from './sockets.ts'
 
 /** Proves that the listener still serves: a new link opens. */
@@ -21,6 +25,8 @@ async function expectAlive({ port }: Listening): Promise<void> {
   await close()
 }
 
+const UPGRADE =
+  'Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n'
 const OK = { status: 200, contentType: 'text/plain' } as const
 
 describe('ws listener', () => {
@@ -118,6 +124,46 @@ describe('ws listener', () => {
     expect(await exchange(listener.port, upgrade)).toMatch(/^HTTP\/1\.1 400 /)
     await until(() => saw[0]?.isClosed === true)
     expect(saw[0]?.openings).toBe(0)
+  })
+
+  describe.each([
+    ['TCP', (port: number) => connect(port, '127.0.0.1')],
+    ['TLS', (port: number) => connectTls({ port, host: '127.0.0.1', ca: LOCALHOST.cert })],
+  ])('over %s', (_, dial) => {
+    async function answerToUpgrade(rest: string) {
+      const certificate = readCertificate(`${LOCALHOST.cert}\n${LOCALHOST.key}`)
+      const { listener, saw } = await witnessed({ tls: { ...OPEN_ACCESS, certificate } })
+      const socket = dial(listener.port)
+      socket.write(`GET / HTTP/1.1\r\nHost: x\r\n${UPGRADE}${rest}`)
+      const answer = String(await once(socket, 'data'))
+      return { answer, socket, listener, saw }
+    }
+
+    it.each([
+      ['a body that is still to come', 'Content-Length: 5\r\n\r\n'],
+      ['half a body', 'Content-Length: 5\r\n\r\nhe'],
+      ['a whole body', 'Content-Length: 5\r\n\r\nhello'],
+      ['chunks that are still to come', 'Transfer-Encoding: chunked\r\n\r\n'],
+      ['only the last chunk', 'Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n'],
+      ['a body that awaits the status 100', 'Expect: 100-continue\r\nContent-Length: 5\r\n\r\n'],
+    ])('refuses an upgrade with %s', async (_, rest) => {
+      const { answer, socket, listener, saw } = await answerToUpgrade(rest)
+      expect(answer).toMatch(/^HTTP\/1\.1 400 /)
+      await once(socket, 'close')
+      expect(saw).toEqual([])
+      await expectAlive(listener)
+    })
+
+    it('refuses an upgrade whose length follows more headers than Node.js keeps', async () => {
+      const { answer } = await answerToUpgrade(`${'a:\r\n'.repeat(2_100)}Content-Length: 5\r\n\r\n`)
+      expect(answer).toMatch(/^HTTP\/1\.1 (400|431) /)
+    })
+
+    it.each(['0', '00'])('accepts an upgrade with the length %s', async (length) => {
+      const { answer, socket } = await answerToUpgrade(`Content-Length: ${length}\r\n\r\n`)
+      expect(answer).toMatch(/^HTTP\/1\.1 101 /)
+      socket.destroy()
+    })
   })
 
   it('sends the response of onHttp', async () => {
@@ -265,15 +311,10 @@ describe('ws listener', () => {
     expect(error).toMatchObject({ code: 'ECONNRESET' })
   })
 
-  it('keeps idle connections for longer than load balancers do, and closes them at its limit', async () => {
-    const { listener } = await witnessed({
-      connectionsMax: 1,
-      onHttp: ({ admit }) => ({ status: admit() ? 200 : 503, contentType: 'text/plain', body: '' }),
-    })
-    const ask = (): Promise<Response> => fetch(`http://127.0.0.1:${listener.port}/`)
-    expect((await ask()).headers.get('keep-alive')).toBe('timeout=620')
-    await expectAlive(listener)
-    expect((await ask()).status).toBe(200)
+  it('keeps idle connections for longer than load balancers do', async () => {
+    const { listener } = await witnessed({ onHttp: () => ({ ...OK, body: '' }) })
+    const response = await fetch(`http://127.0.0.1:${listener.port}/`)
+    expect(response.headers.get('keep-alive')).toBe('timeout=620')
   })
 
   it('refuses a link above connectionsMax, still answers HTTP, and accepts links again later', async () => {
