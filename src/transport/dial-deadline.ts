@@ -1,15 +1,25 @@
 /**
- * The deadline of one dial, which begins again with each step: the name lookup, the TCP connection, each round trip of
- * TLS, and the upgrade. Only completed steps count as progress, not bytes, so a peer that trickles gains no time.
+ * The deadline of one dial, which begins again with each step: the name lookup, the TCP connection to each address,
+ * each round trip of TLS, and the upgrade. Only completed steps count as progress, not bytes, so a peer that trickles gains no time.
  */
 
-import type { LookupFunction, Socket } from 'node:net'
+import { getDefaultAutoSelectFamilyAttemptTimeout, type LookupFunction, type Socket } from 'node:net'
 import { SILENT_NAME_SERVERS } from '../core/membership/dial-reasons.ts'
 import type { DialStep } from '../core/ports.ts'
 import { nextTick } from '../platform/real-timers.ts'
 
 /** A resolver waits five seconds for each name server that is down, and does so again for each search domain. */
 export const LOOKUP_TIMEOUT_MS = 30_000
+
+/** Exceeds the longest supported round trip, 1.4 s. */
+const ADDRESS_TIMEOUT_MS = 1_500
+/** Further silent addresses earn a dial no more time. The next dial resolves the name again. */
+export const SILENT_ADDRESSES_MAX = 10
+
+/** How long to wait for one address of a name. Node.js abandons it for the next, so its default is too short. */
+export function addressTimeoutMs(): number {
+  return Math.max(ADDRESS_TIMEOUT_MS, getDefaultAutoSelectFamilyAttemptTimeout())
+}
 
 interface DeadlineEvents {
   progressed(next: DialStep): void
@@ -39,6 +49,11 @@ export class DialDeadline {
   }
 
   watchSocket(socket: Socket): void {
+    let silentCount = 0
+    socket.on('connectionAttemptTimeout', () => {
+      silentCount++
+      if (silentCount <= SILENT_ADDRESSES_MAX) this.progressed()
+    })
     socket.once('connect', this.progressed)
     socket.once('secureConnect', this.progressed)
   }
