@@ -31,7 +31,8 @@ ENV MALLOC_MMAP_THRESHOLD_=262144
 VOLUME /data
 EXPOSE 7070
 # The check follows HEARSAY_LISTEN, and like the node ignores quotes and spaces around it. It cannot see the flag --listen.
+# Without the default agent, it ignores a proxy that NODE_USE_ENV_PROXY enables.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
-  CMD ["node", "-e", "http.get(`http://${(process.env.HEARSAY_LISTEN?.replace(/[\\s\"']/g, '') || ':7070').replace(/^:/, '127.0.0.1:')}/readyz`, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
+  CMD ["node", "-e", "http.get(`http://${(process.env.HEARSAY_LISTEN?.replace(/[\\s\"']/g, '') || ':7070').replace(/^:/, '127.0.0.1:')}/readyz`, { agent: false }, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["hearsay"]
 CMD ["serve"]

@@ -2,8 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { ROOT } from '../support/doc-page.ts'
 import { startNode } from '../support/nodes.ts'
+import { tcpServer } from '../transport/sockets.ts'
 import { kubernetesObjects, readImage } from './deploy-files.ts'
 import { SPECS } from './deploy-setup.ts'
 
@@ -33,5 +36,21 @@ describe('real nodes', () => {
     const check = spawn(process.execPath, readImage(7_070).healthCheck.slice(1), { env, stdio: 'ignore' })
     const [code] = await once(check, 'exit')
     expect(code).toBe(0)
+  })
+
+  it('pass the health check of the image, and serve the command, without the proxy of the environment', async () => {
+    const { url } = await startNode()
+    const proxy = await tcpServer((socket) => socket.destroy())
+    const proxyUrl = `http://127.0.0.1:${proxy.port}`
+    const env = {
+      HEARSAY_LISTEN: new URL(url).host,
+      NODE_USE_ENV_PROXY: '1',
+      HTTP_PROXY: proxyUrl,
+      HTTPS_PROXY: proxyUrl,
+    }
+    const exitCodeOf = async (args: readonly string[]): Promise<number> =>
+      (await once(spawn(process.execPath, args, { env, stdio: 'ignore' }), 'exit'))[0]
+    expect(await exitCodeOf(readImage(7_070).healthCheck.slice(1))).toBe(0)
+    expect(await exitCodeOf([join(ROOT, 'dist/src/program/main.js'), 'put', 'a', '1', '--url', url])).toBe(0)
   })
 })
