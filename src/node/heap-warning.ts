@@ -5,7 +5,8 @@
 
 import type { Logger, Timers } from '../core/ports.ts'
 import { HEAP_SHARE_HIGH } from '../diagnosis/memory.ts'
-import { heapLimitBytes, heapShare } from '../platform/engine-memory.ts'
+import { heapShare } from '../platform/engine-memory.ts'
+import { heapLimitBytes } from '../platform/heap-limit.ts'
 
 const CHECK_INTERVAL_MS = 10_000
 /** The warning is repeated only after heap usage has dropped below this fraction. */

@@ -15,7 +15,7 @@ const ENGINE_GARBAGE_BYTES = 64 * 2 ** 20
 interface Usage {
   /** Includes the buffers that await collection. */
   readonly bufferBytes: number
-  /** All pages that were ever allocated for chunks. From Node.js 26 on, `bufferBytes` omits them. */
+  /** All pages that were ever allocated for chunks. `bufferBytes` omits them. */
   readonly pageBytes: number
   readonly heapBytes: number
 }

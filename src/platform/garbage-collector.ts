@@ -17,7 +17,15 @@ type Collector = (options?: { readonly type: 'minor' }) => void
 let collector: Collector | undefined
 /** Runs from a request until the next full collection. */
 let requestTimer: NodeJS.Timeout | undefined
-const collections = new FinalizationRegistry(endRequest)
+const sentinels = new FinalizationRegistry<() => void>((done) => done())
+
+/**
+ * Calls `done` in a turn after the next full collection. A minor collection would finalize a new object too, but V8
+ * allocates symbols in the old generation.
+ */
+export function afterFullCollection(done: () => void): void {
+  sentinels.register(Symbol('sentinel'), done)
+}
 
 /**
  * Starts an incremental collection. V8 has no interface for that, so if it ignores the ballast, a small heap is collected in
@@ -25,7 +33,7 @@ const collections = new FinalizationRegistry(endRequest)
  */
 export function requestGarbageCollection(): void {
   if (requestTimer === undefined) {
-    collections.register({}, undefined)
+    afterFullCollection(endRequest)
     requestTimer = setTimeout(collectOverdueGarbage, REQUEST_TIMEOUT_MS).unref()
   }
   dropBallast()
@@ -33,10 +41,19 @@ export function requestGarbageCollection(): void {
 
 /** Pauses the process until all unused buffers are free. Falls back to the ballast if the runtime does not support that. */
 export function collectGarbageNow(): void {
-  collector ??= exposedCollector() ?? exposeCollector() ?? dropBallast
-  collector()
+  collect()
   // A background thread frees the buffers, and the next collection waits for it.
-  collector({ type: 'minor' })
+  collectYoungGarbage()
+}
+
+/** Pauses the process for a minor collection, whose duration does not grow with the heap. */
+export function collectYoungGarbage(): void {
+  collect({ type: 'minor' })
+}
+
+function collect(...options: Parameters<Collector>): void {
+  collector ??= exposedCollector() ?? exposeCollector() ?? dropBallast
+  collector(...options)
 }
 
 function endRequest(): void {

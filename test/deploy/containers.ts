@@ -7,6 +7,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
+import { heapFlagsFor } from '../../scripts/support/container-heap.ts'
 import type { Exit, Subprocess } from '../../scripts/support/subprocess.ts'
 import { until } from '../../scripts/support/until.ts'
 import { scratchFolder } from '../support/cleanup.ts'
@@ -41,7 +42,8 @@ export class Containers {
     this.#starts++
     const address = `127.0.70.${this.#starts}`
     const view = { address, hostName: spec.name, memoryBytes: spec.memoryBytes, dnsFile: this.#dnsFile }
-    const process = run(spec.command, { ...this.#mount(spec), CONTAINER: JSON.stringify(view) })
+    const imitation = { CONTAINER: JSON.stringify(view), NODE_OPTIONS: heapFlagsFor(spec.memoryBytes).join(' ') }
+    const process = run(spec.command, { ...this.#mount(spec), ...imitation })
     const url = `ws://${address}:${spec.clientPort}`
     const container: Container = { spec, address, url, process, state: 'starting' }
     this.running.add(container)

@@ -152,8 +152,15 @@ it('the ballast alone still makes this version of V8 collect', () => {
   expect(outputOf(`${REQUEST}; ${withoutPause}`, '--no-memory-reducer')).toBe('collected')
 })
 
+it('a requested collection happens although minor ones come first, and the ballast has no effect', () => {
+  const withMinorCollections = `
+    WebAssembly.Memory = class { buffer = {} }
+    setInterval(() => gc({ type: 'minor' }), 1)`
+  expect(outputOf(`${REQUEST}; ${withMinorCollections}`, '--no-memory-reducer', '--expose-gc')).toBe('collected')
+})
+
 it('a requested collection happens although the ballast has no effect', () => {
-  const withoutBallast = 'WebAssembly.Memory = class {}'
+  const withoutBallast = 'WebAssembly.Memory = class { buffer = {} }'
   expect(outputOf(`${REQUEST}; ${withoutBallast}`, '--no-memory-reducer')).toBe('collected')
 })
 

@@ -41,6 +41,26 @@ it.each([
   expect(collected).toBeCloseTo(0, -1)
 })
 
+it('waits for a full collection of a large heap, however many minor ones come first', () => {
+  const program = `
+    import { setTimeout } from 'node:timers/promises'
+    import { engineMemory } from '${BUILD}platform/engine-memory.js'
+    globalThis.kept = Array.from({ length: 140 }, () => new Array(2 ** 17).fill(0))
+    gc()
+    // Without its ballast, the request starts no collection.
+    WebAssembly.Memory = class { buffer = {} }
+    engineMemory().collect(() => console.log('done'))
+    for (const type of ['minor', 'minor', 'minor', 'major']) {
+      await setTimeout(10)
+      console.log(type)
+      gc({ type })
+    }
+    await setTimeout(10)`
+  const args = ['--expose-gc', '--no-incremental-marking', '--input-type=module', '--eval', program]
+  const output = execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 })
+  expect(output).toBe('minor\nminor\nminor\nmajor\ndone\n')
+})
+
 it('offers no figures under Bun', ({ onTestFinished }) => {
   Object.assign(process.versions, { bun: '1.5.0' })
   onTestFinished(() => void Reflect.deleteProperty(process.versions, 'bun'))

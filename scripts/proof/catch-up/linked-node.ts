@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { type Client, connect, type StatusReport, string } from '../../../src/client/index.ts'
 import { storeErrorOf } from '../../chaos/ledger.ts'
+import { imitatedContainer } from '../../support/container-heap.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import type { NarrowLink, Side } from '../../support/narrow-link.ts'
 import type { Scope } from '../../support/scope.ts'
@@ -10,7 +11,7 @@ import { ServedNode } from '../../support/served-node.ts'
 import type { Build } from '../release.ts'
 
 /** Nodes see a container of 160 MiB. With the memory of the whole machine, they would never reach their ceiling. */
-const SMALL_CONTAINER = { NODE_OPTIONS: '--import=data:text/javascript,process.constrainedMemory=()=>160*2**20' }
+const SMALL_CONTAINER = { NODE_OPTIONS: imitatedContainer(160 * 2 ** 20) }
 
 const ASK_MS = 1_000
 

@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { imitatedContainer } from '../../support/container-heap.ts'
 import { messageOf, type Say } from '../../support/part.ts'
 import type { Scope } from '../../support/scope.ts'
 import type { ServeOptions } from '../../support/served-node.ts'
@@ -45,11 +46,9 @@ export function createContainer(say: Say, scope: Scope, name: string, bytes: num
     return createCgroup(scope, name, bytes)
   } catch (error) {
     say(`WARNING: no cgroup for ${name}, so the kernel does not enforce its container (${messageOf(error)})`)
-    const preload = `--import=data:text/javascript,process.constrainedMemory=()=>${bytes}`
-    // V8 chooses this size of its young generation in a small container.
     return {
       isEnforced: false,
-      options: { env: { ...IMAGE_ENV, NODE_OPTIONS: `${preload} --max-semi-space-size=1` } },
+      options: { env: { ...IMAGE_ENV, NODE_OPTIONS: imitatedContainer(bytes) } },
       kills: () => 0,
     }
   }
