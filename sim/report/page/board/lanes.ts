@@ -3,7 +3,6 @@
  * agreement, and a lane for each process and each other client, with as many rows as its calls need. Also computes the states of each node's process as time spans.
  */
 
-import { getOrInsert } from '../../../get-or-insert.ts'
 import type { RecordedEvent, Recording } from '../../../history/recording.ts'
 import { type Activity, type CallRows, callRows, endOfActivity } from './call-rows.ts'
 import type { FaultRows } from './fault-rows.ts'
@@ -79,7 +78,8 @@ export class Lanes {
       for (const client of clients) this.#clients.set(client, lane)
     }
     const ofProgram = new Set(run.program?.clients)
-    for (const name of run.clients) getOrInsert(this.#clients, name, () => newLane(name, 'client', ofProgram.has(name)))
+    for (const name of run.clients)
+      if (!this.#clients.has(name)) this.#clients.set(name, newLane(name, 'client', ofProgram.has(name)))
     for (const event of run.events)
       if (event.kind === 'call' && event.node !== '') this.laneOf(event)?.nodes.add(event.node)
     const remarks = run.events.some((event) => 'remark' in event) ? [this.#remarks] : []
