@@ -8,7 +8,6 @@
  */
 
 import { dirname, resolve, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { TEST_TIMEOUT_MS } from './test/support/depth.ts'
@@ -51,7 +50,7 @@ class LongFilesFirst extends BaseSequencer {
 
 /** Vite identifies modules by paths with forward slashes, on Windows too. */
 const withSlashes = (path: string): string => path.replaceAll(sep, '/')
-const ROOT = withSlashes(fileURLToPath(new URL('.', import.meta.url)))
+const ROOT = `${withSlashes(import.meta.dirname)}/`
 const PACKAGE_ENTRIES: Readonly<Record<string, string>> = {
   hearsay: 'src/index.ts',
   'hearsay/client': 'src/client/index.ts',

@@ -1,10 +1,10 @@
 /** The second step of the build, after the compiler. It bundles the product, unless the bundles are up to date. */
 
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { unlessCurrent } from './build-state.ts'
 import { noteCommit } from './commit-note.ts'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
+const root = join(import.meta.dirname, '../../..')
 
 await unlessCurrent(root, async () => {
   // Loading the bundler takes longer than the check.

@@ -4,7 +4,6 @@
  */
 
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { createNode } from '../../src/index.ts'
@@ -13,7 +12,7 @@ import { messageOf, refuse, runPart, say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
 import { NPM_SUITES, type NpmSuite } from './npm-suites.ts'
 
-const CHECKS = fileURLToPath(new URL('../../../scripts/libraries/checks', import.meta.url))
+const CHECKS = join(import.meta.dirname, '../../../scripts/libraries/checks')
 const NODE_TEST = 'node --test --test-force-exit --test-timeout=300000 --test-concurrency=1 --test-reporter=spec'
 const PYTHON_PACKAGES = 'redis-py django django-redis flask-limiter celery'
 

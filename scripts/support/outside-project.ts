@@ -2,11 +2,10 @@
 
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Scope } from './scope.ts'
 import { Subprocess } from './subprocess.ts'
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const ROOT = join(import.meta.dirname, '../../..')
 const COMMAND_MS_MAX = 900_000
 const WITHOUT_TELEMETRY = {
   DO_NOT_TRACK: '1',

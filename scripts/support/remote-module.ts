@@ -3,13 +3,13 @@
  * concurrently. Arguments and results are copied as by `structuredClone`. If the child ends, every open call fails.
  */
 
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import type { Scope } from './scope.ts'
 import { Subprocess } from './subprocess.ts'
 
 /** A module that does not answer a call within this time is killed, ms. Some calls write a million keys. */
 const SILENCE_MS_MAX = 600_000
-const MAIN = fileURLToPath(new URL('./remote-main.js', import.meta.url))
+const MAIN = join(import.meta.dirname, 'remote-main.js')
 
 export interface Answer {
   /** The id of the call. A report has none. */

@@ -4,7 +4,7 @@
  * of each field is a type, or a text that only an incompatible change alters.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Subprocess, type Transcript } from '../support/subprocess.ts'
@@ -22,25 +22,24 @@ type StartCommand = (argv: readonly string[], stdin: string) => StartedCommand
 type Tree = { [name: string]: string | Tree }
 
 export async function surfaceOf(start: StartCommand): Promise<Tree> {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-surface-'))
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hearsay-surface-'))
   const help = await textOf(start, ['--help'])
   const verbs: Tree = {}
   for (const [, verb = ''] of help.matchAll(/^ {2}(?:hearsay )?(\w+) {2,}\S/gm))
     verbs[verb] = usageOf(await textOf(start, [verb, '--help']))
   const serve = (name: string, ...flags: string[]): StartedCommand =>
     start(['serve', '--json', '--log-level', 'silent', '--listen', '127.0.0.1:0', '--name', name, ...flags], '')
-  const first = serve('a', '--data-dir', join(folder, 'a'))
+  const first = serve('a', '--data-dir', join(folder.path, 'a'))
   const ready = await lineOf(first)
   const second = serve('b', '--seeds', urlIn(ready))
   try {
     const peer = urlIn(await lineOf(second))
-    const outputs = await outputsOf(start, urlIn(ready), peer, folder)
+    const outputs = await outputsOf(start, urlIn(ready), peer, folder.path)
     return { verbs, json: { serve: fieldsOf(ready), ...outputs }, routes: await routesOf(urlIn(ready)) }
   } finally {
     first.stop()
     second.stop()
     await Promise.all([first.ended, second.ended])
-    rmSync(folder, { recursive: true })
   }
 }
 

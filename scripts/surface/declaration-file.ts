@@ -37,9 +37,7 @@ export class DeclarationFile {
 
   /** `opened`: the files that were parsed so far, by path. Each file is parsed once, so a declaration is one object. */
   static open(path: string, opened: Map<string, DeclarationFile>): DeclarationFile {
-    const file = opened.get(path) ?? new DeclarationFile(path, opened)
-    opened.set(path, file)
-    return file
+    return opened.getOrInsertComputed(path, () => new DeclarationFile(path, opened))
   }
 
   private constructor(path: string, opened: Map<string, DeclarationFile>) {

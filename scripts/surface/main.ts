@@ -2,7 +2,6 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { say } from '../support/part.ts'
@@ -14,7 +13,7 @@ yargs(hideBin(process.argv))
   .strict()
   .parseSync()
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
+const root = join(import.meta.dirname, '../../..')
 const folder = join(root, SNAPSHOT_FOLDER)
 const snapshot = await takeSnapshot(root)
 rmSync(folder, { recursive: true, force: true })

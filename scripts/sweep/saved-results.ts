@@ -6,7 +6,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { SeedReport } from '../../sim/soak/soak.ts'
 import type { Target } from './targets.ts'
 import { wrongKeys } from './verdict.ts'
@@ -15,7 +14,7 @@ import { wrongKeys } from './verdict.ts'
 export function currentBuild(): string {
   const hash = createHash('sha256')
   for (const part of ['src', 'sim']) {
-    const folder = fileURLToPath(new URL(`../../${part}`, import.meta.url))
+    const folder = join(import.meta.dirname, `../../${part}`)
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.js'))
     for (const file of files.sort()) hash.update(readFileSync(join(folder, file)))
   }

@@ -48,9 +48,10 @@ export class ChannelRouter {
   }
 
   #feedOf(prefix: string): Feed {
-    const feed = this.#feeds.get(prefix) ?? new Feed(this.#subscribe, prefix, () => this.#feeds.delete(prefix))
-    this.#feeds.set(prefix, feed)
-    return feed
+    return this.#feeds.getOrInsertComputed(
+      prefix,
+      () => new Feed(this.#subscribe, prefix, () => this.#feeds.delete(prefix)),
+    )
   }
 }
 

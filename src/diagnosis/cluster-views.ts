@@ -130,13 +130,10 @@ export class ClusterViews {
   }
 
   #clientOf(url: string): Client<Uint8Array> {
-    let client = this.#clients.get(url)
-    if (client === undefined) {
-      const { connect, cluster } = this.#options
-      client = connect(url, { codec: bytes, cluster, timeout: TIMEOUT_MS, failFast: true, discover: false })
-      this.#clients.set(url, client)
-    }
-    return client
+    const { connect, cluster } = this.#options
+    return this.#clients.getOrInsertComputed(url, () =>
+      connect(url, { codec: bytes, cluster, timeout: TIMEOUT_MS, failFast: true, discover: false }),
+    )
   }
 
   /** The next query opens a new connection, so that it reports a current error. A slow dial would then never finish. */

@@ -94,10 +94,9 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
         apart.push(member)
         continue
       }
-      const known = missing.get(`${name} ${status}`) ?? { name, status, forMs: 0, by: [] }
+      const known = missing.getOrInsert(`${name} ${status}`, { name, status, forMs: 0, by: [] })
       known.forMs = Math.max(known.forMs, statusForMs)
       known.by.push(reporter.name)
-      missing.set(`${name} ${status}`, known)
     }
   }
   const answering = new Set(inspections.map(({ status }) => status.name))

@@ -92,9 +92,8 @@ export class ChangeSender {
   /** A round starts asynchronously after `wake`, so that changes made together are sent together. */
   async #sendAll(): Promise<void> {
     while (!this.#node.isOver) {
-      const woken = new Promise<void>((resolve) => {
-        this.wake = resolve
-      })
+      const { promise: woken, resolve } = Promise.withResolvers<void>()
+      this.wake = resolve
       const outcome = await this.#round()
       if (outcome === 'done') await woken
       else if (outcome === 'waiting') await Promise.race([woken, this.#node.pause(RETRY_MS)])

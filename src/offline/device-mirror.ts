@@ -71,10 +71,8 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   #isCheckingKeeper = false
   #closing: Promise<void> | undefined
   readonly #syncs = new Set<() => void>()
-  #setClosed = (_: HearsayError): void => {}
-  readonly closed: Promise<HearsayError> = new Promise((resolve) => {
-    this.#setClosed = resolve
-  })
+  readonly #whenClosed = Promise.withResolvers<HearsayError>()
+  readonly closed: Promise<HearsayError> = this.#whenClosed.promise
 
   constructor(client: Client<V>, options: OfflineOptions<V>, ports: DevicePorts) {
     const given = partsOf<unknown>(client)
@@ -120,7 +118,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
         changed,
         hasChange: (key) => this.#store.changes.has(key),
         full: (error) => {
-          this.#setClosed(error)
+          this.#whenClosed.resolve(error)
           conflicts.report(error)
         },
       }),
@@ -396,7 +394,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     this.#state = 'closed'
     this.#link.stop()
     this.#refreshExpiries()
-    this.#setClosed(closedError())
+    this.#whenClosed.resolve(closedError())
     this.#advance()
     if (how === 'saves') {
       const error = await this.#store.save()

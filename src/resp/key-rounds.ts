@@ -40,8 +40,7 @@ export function agreeInNextRound(session: RespSession, key: string, decide: Deci
     first.reply(session.writer)
     return
   }
-  const byKey = nextRounds.get(shared) ?? new Map<string, Waiting[]>()
-  nextRounds.set(shared, byKey)
+  const byKey = nextRounds.getOrInsertComputed(shared, () => new Map<string, Waiting[]>())
   const next = byKey.get(key)
   const by = shared.api.reads.isRecorded(key) ? session.rights.name : undefined
   if (next === undefined) {

@@ -37,12 +37,7 @@ export class PortCounts {
   }
 
   of(name: string): CommandCounts {
-    let counts = this.#commands.get(name)
-    if (counts === undefined) {
-      counts = { calls: 0, rejected: 0, failed: 0, ms: 0 }
-      this.#commands.set(name, counts)
-    }
-    return counts
+    return this.#commands.getOrInsertComputed(name, zeroCounts)
   }
 
   /**
@@ -84,4 +79,8 @@ export class PortCounts {
   errorLines(): string[] {
     return Array.from(this.#errors, ([kind, count]) => `errorstat_${kind}:count=${count}`)
   }
+}
+
+function zeroCounts(): CommandCounts {
+  return { calls: 0, rejected: 0, failed: 0, ms: 0 }
 }

@@ -4,17 +4,12 @@
  */
 
 export class SessionDrain {
+  readonly #end = Promise.withResolvers<void>()
   /** Resolves when the session has sent its last reply, or has lost its client. */
-  readonly finished: Promise<void>
-  finish: () => void = () => {}
+  readonly finished: Promise<void> = this.#end.promise
+  readonly finish: () => void = this.#end.resolve
   lateBytes = 0
   readonly #lateChunks: Buffer[] = []
-
-  constructor() {
-    this.finished = new Promise((resolve) => {
-      this.finish = resolve
-    })
-  }
 
   setAside(chunk: Buffer): void {
     this.#lateChunks.push(chunk)

@@ -63,9 +63,8 @@ export function* weighCopiedElements(
     if (target === undefined) continue
     const source = COPIES_VALUE.test(write.name) ? write.source.find(write.args[1] as Buffer) : undefined
     if (source === undefined) {
-      const names = added.get(target) ?? []
+      const names = added.getOrInsert(target, [])
       for (const name of addedNamesOf(write)) names.push(name)
-      added.set(target, names)
       continue
     }
     const stored = reads.collection(source)?.list() ?? []

@@ -1,7 +1,7 @@
 /** A node recognizes a real limit of its address space. */
 
 import { execFileSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
 const MODULE_URL = new URL('../../dist/src/platform/address-space.js', import.meta.url)
@@ -9,7 +9,7 @@ const PROGRAM = `import(${JSON.stringify(MODULE_URL)}).then((module) => process.
 
 it('reports no limit if a sandbox forbids reading it', () => {
   const flag = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
-  const args = [flag, `--allow-fs-read=${fileURLToPath(new URL('../..', import.meta.url))}*`, '-e', PROGRAM]
+  const args = [flag, `--allow-fs-read=${join(import.meta.dirname, '../../*')}`, '-e', PROGRAM]
   expect(execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' })).toBe('false')
 })
 

@@ -3,14 +3,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { getSystemErrorMap, getSystemErrorName } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { reasonOf } from '../../src/cli/io/system-error.ts'
 import { isFull } from '../../src/core/ports.ts'
 import { toStorageError } from '../../src/offline/storage/device-storage.ts'
 
-const SOURCE = fileURLToPath(new URL('../../src', import.meta.url))
+const SOURCE = join(import.meta.dirname, '../../src')
 
 it('the source relies on no error code that libuv cannot name', () => {
   const named = new Set([...getSystemErrorMap().values()].map(([name]) => name))

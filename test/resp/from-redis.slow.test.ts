@@ -3,7 +3,7 @@
  * one.
  */
 
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import type { Redis } from 'ioredis'
 import { expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
@@ -13,7 +13,7 @@ import { spawnProgram } from '../support/programs.ts'
 import { HAS_REDIS, startRealRedis } from './real-redis.ts'
 import { redis } from './redis-socket.ts'
 
-const EXAMPLE = fileURLToPath(new URL('../../scripts/examples/from-redis.js', import.meta.url))
+const EXAMPLE = join(import.meta.dirname, '../../scripts/examples/from-redis.js')
 
 async function node(options: NodeOptions = {}): Promise<readonly [client: Redis, url: string]> {
   const { redisUrl } = await startRedisNode(options)

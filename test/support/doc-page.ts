@@ -64,8 +64,7 @@ export class DocPage {
     const path = join(this.#root, file === '' ? this.path : join(dirname(this.path), file))
     if (!existsSync(path)) return false
     if (heading === undefined) return true
-    const known = ANCHORS.get(path) ?? anchors(readFileSync(path, 'utf8'))
-    ANCHORS.set(path, known)
+    const known = ANCHORS.getOrInsertComputed(path, () => anchors(readFileSync(path, 'utf8')))
     return known.includes(heading)
   }
 }

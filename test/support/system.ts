@@ -5,11 +5,11 @@ import {
   closeSync,
   fstatSync,
   lstatSync,
+  mkdtempDisposableSync,
   mkdtempSync,
   openSync,
   readdirSync,
   rmdirSync,
-  rmSync,
   symlinkSync,
   unlinkSync,
 } from 'node:fs'
@@ -86,27 +86,24 @@ export function itLike(platform: 'win32' | 'darwin', ...names: readonly NeedName
 
 /** On Windows, this requires administrator rights or developer mode. */
 function canCreateSymlinks(): boolean {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hearsay-test-'))
   try {
-    symlinkSync('target', join(folder, 'link'))
-    return lstatSync(join(folder, 'link')).isSymbolicLink()
+    symlinkSync('target', join(folder.path, 'link'))
+    return lstatSync(join(folder.path, 'link')).isSymbolicLink()
   } catch {
     return false
-  } finally {
-    rmSync(folder, { recursive: true })
   }
 }
 
 /** True for NTFS since Windows 10. FAT, network shares and Wine keep the name until the file is closed. */
 function deletesOpenFiles(): boolean {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-  const fd = openSync(join(folder, 'open'), 'w')
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hearsay-test-'))
+  const fd = openSync(join(folder.path, 'open'), 'w')
   try {
-    unlinkSync(join(folder, 'open'))
-    return readdirSync(folder).length === 0
+    unlinkSync(join(folder.path, 'open'))
+    return readdirSync(folder.path).length === 0
   } finally {
     closeSync(fd)
-    rmSync(folder, { recursive: true })
   }
 }
 

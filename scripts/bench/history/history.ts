@@ -1,13 +1,13 @@
 /** What the history costs a node and its commands, and how many lost updates `conflicts` finds. */
 
 import { execFile } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createNode, type HearsayNode } from '../../../src/index.ts'
 import { type Bench, duel, figuresOf, type Row } from '../rounds.ts'
 import { detectionIn, SHOP_SITUATIONS, SITUATIONS } from './detection.ts'
 
-const COMMAND = fileURLToPath(new URL('../../../src/program/main.js', import.meta.url))
+const COMMAND = join(import.meta.dirname, '../../../src/program/main.js')
 const PREFIX = 'shop/'
 const IN_FLIGHT = 500
 const SEEDS_PER_ROUND = 4

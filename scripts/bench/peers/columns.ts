@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { refuse, type Say } from '../../support/part.ts'
 import type { BenchOptions } from '../options.ts'
 import { inspect } from './installation.ts'
@@ -11,7 +10,7 @@ import { PROGRAM_PATH } from './stores/hearsay.ts'
 import { STORE_NAMES, STORES, type StoreName } from './stores/list.ts'
 import type { Reading } from './trial.ts'
 
-const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
+const ROOT = join(import.meta.dirname, '../../../..')
 
 export interface Results {
   readonly title: string

@@ -24,10 +24,7 @@ export class LeaseWorkload implements Workload {
   readonly #end: () => void
 
   constructor(callers: readonly Caller[]) {
-    let end = (): void => {}
-    const ended = new Promise<void>((resolve) => {
-      end = resolve
-    })
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>()
     this.#end = end
     this.#briefLoops = new CallLoops(callers, (caller) => this.#brief.hold(caller, () => sleep(HOLD_MS)))
     this.#lastingLoops = new CallLoops(callers, (caller) =>

@@ -7,17 +7,12 @@
 import type { HearsayError } from '../../core/errors.ts'
 
 export class FirstSync {
-  readonly promise: Promise<unknown>
+  readonly #outcome = Promise.withResolvers<true>()
+  readonly promise: Promise<unknown> = this.#outcome.promise
   /** The promises that `then` has derived without a handler for errors; `undefined` once the outcome is known. */
   #derived: Promise<unknown>[] | undefined = []
-  #resolve = (_: true): void => {}
-  #reject = (_: HearsayError): void => {}
 
   constructor() {
-    this.promise = new Promise((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-    })
     // An application that never awaits the promise receives failures through the `error` event.
     this.promise.catch(() => {})
     this.#track(this.promise)
@@ -25,12 +20,12 @@ export class FirstSync {
 
   succeed(): void {
     this.#derived = undefined
-    this.#resolve(true)
+    this.#outcome.resolve(true)
   }
 
   fail(error: HearsayError): void {
     this.#derived = undefined
-    this.#reject(error)
+    this.#outcome.reject(error)
   }
 
   /** The application has destroyed the provider. */

@@ -7,9 +7,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Readable } from 'node:stream'
 import { isatty } from 'node:tty'
+import { convertProcessSignalToExitCode } from 'node:util'
 import { until } from '../../platform/poll.ts'
 import { isInForeground } from '../terminal/foreground.ts'
-import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
+import { cannotRun, type RunningCommand } from './running-command.ts'
 import { hasOnlyZombies } from './zombies.ts'
 
 /** How long the remaining processes may take to exit after the main one, before they are killed. */
@@ -120,7 +121,7 @@ export class CommandGroup implements RunningCommand {
       this.#child.once('error', refuse)
       this.#child.once('close', (code, signal) => {
         if (code === NO_COMMAND && this.#id === undefined) refuse(Object.assign(new Error(), { code: 'ENOENT' }))
-        else resolve(code ?? exitCodeOf(signal))
+        else resolve(code ?? convertProcessSignalToExitCode(signal ?? 'SIGTERM'))
       })
     })
   }

@@ -6,7 +6,8 @@
 
 import { type ChildProcess, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
+import { convertProcessSignalToExitCode } from 'node:util'
+import { cannotRun, type RunningCommand } from './running-command.ts'
 import { spawnOnWindows } from './windows-spawn.ts'
 
 /** The console itself delivers Ctrl-C and its close event to all attached processes. */
@@ -47,8 +48,8 @@ export class CommandTree implements RunningCommand {
         this.#child.on('error', (error) => reject(cannotRun(this.#program, error)))
         this.#child.once('close', resolve)
       })
-      if (this.#killedBy !== undefined) return exitCodeOf(this.#killedBy)
-      return code ?? exitCodeOf(this.#child.signalCode)
+      if (this.#killedBy !== undefined) return convertProcessSignalToExitCode(this.#killedBy)
+      return code ?? convertProcessSignalToExitCode(this.#child.signalCode ?? 'SIGTERM')
     } finally {
       clearTimeout(this.#graceTimer)
       process.off('exit', killAtExit)

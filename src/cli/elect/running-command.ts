@@ -1,6 +1,5 @@
 /** The platform-independent interface through which `hearsay elect` controls a command and its descendants. */
 
-import { constants } from 'node:os'
 import { HearsayError } from '../../core/errors.ts'
 
 export interface RunningCommand {
@@ -18,9 +17,4 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export function cannotRun(program: string, { code = '', message }: NodeJS.ErrnoException): HearsayError {
   return new HearsayError('ERR_USAGE', `cannot run ${program}: ${REASONS[code] ?? message}`)
-}
-
-/** The exit code that a shell reports for a process that a signal has ended. */
-export function exitCodeOf(signal: NodeJS.Signals | null): number {
-  return 128 + constants.signals[signal ?? 'SIGTERM']
 }

@@ -31,9 +31,8 @@ export class BooleanCells {
   /** `word` is true or false in any case, or a translation. */
   add(word: string, isQuoted: boolean, line: number): void {
     const id = idOf(word, isQuoted)
-    const spelling = this.#spellings.get(id) ?? { word, isQuoted, line, count: 0 }
+    const spelling = this.#spellings.getOrInsert(id, { word, isQuoted, line, count: 0 })
     spelling.count++
-    this.#spellings.set(id, spelling)
   }
 
   /** `cellCount` excludes empty cells. `hasSettings` says that the cells may be unrelated, as in a `value` column. */

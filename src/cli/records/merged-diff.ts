@@ -56,9 +56,7 @@ function groupedBy(
   const groups = new Map<string, EntryDifference[]>()
   for (const entry of entries) {
     const name = nameOf(entry.key)
-    const group = groups.get(name) ?? []
-    group.push(entry)
-    groups.set(name, group)
+    groups.getOrInsert(name, []).push(entry)
   }
   return [...groups].sort(([x], [y]) => compareKeys(x, y))
 }

@@ -73,7 +73,7 @@ export class TableColumn {
     const kind = this.#kindOf(cell)
     if (kind === 'empty') return
     const example = (): string => `${fitText(cell, SHOWN_COLUMNS_MAX)} in line ${line}`
-    if (!this.#examples.has(kind)) this.#examples.set(kind, example())
+    this.#examples.getOrInsertComputed(kind, example)
     this.#cellCount++
     const mayBeBoolean = kind === 'boolean' || isTranslatedBoolean(cell.trim())
     const hasValues = this.#role === 'value' || this.#role === 'field'

@@ -62,8 +62,8 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   /** Whether the program has accessed `closed`, and can therefore learn of the end. */
   #isEndObserved = false
   #snapshot: ReadonlyMap<string, V> | undefined
-  #setReady = (_: this): void => {}
-  #setClosed = (_: HearsayError): void => {}
+  readonly #whenReady = Promise.withResolvers<this>()
+  readonly #whenClosed = Promise.withResolvers<HearsayError>()
 
   constructor(followed: Followed<V>, options: MirrorOptions, owner: MirrorOwner) {
     super()
@@ -75,16 +75,11 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     this.#followed = followed
     this.#bytesMax = bytesMax
     this.#owner = owner
-    const closed = new Promise<HearsayError>((resolve) => {
-      this.#setClosed = resolve
-    })
-    this.ready = new Promise((resolve, reject) => {
-      this.#setReady = resolve
-      void closed.then(reject)
-    })
+    this.ready = this.#whenReady.promise
+    void this.#whenClosed.promise.then(this.#whenReady.reject)
     // An application that never awaits `ready` receives the error through `closed`.
     this.ready.catch(() => {})
-    this.#exposeClosed(closed)
+    this.#exposeClosed(this.#whenClosed.promise)
     // Unlike fields, these properties do not show when a mirror is printed or compared.
     for (const name of DETACHABLE)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true })
@@ -188,7 +183,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
       this.#reportReload()
       this.#wasReady = true
       this.#owner.onReady()
-      this.#setReady(this)
+      this.#whenReady.resolve(this)
       return
     }
     const key = this.#followed.keys.shorten(item.key)
@@ -229,7 +224,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     if (error.code === 'ERR_NOT_ALLOWED' && isUnnoticed) warnOnce(ENDED_BY_TOKEN)
     this.#isOver = true
     this.#staged.clear()
-    this.#setClosed(error)
+    this.#whenClosed.resolve(error)
   }
 
   /** Apart from noting its use, `closed` behaves like a field, so that wrappers and mocks can replace it. */

@@ -38,8 +38,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   #burst: 'unearned' | 'earned' | 'running' = 'unearned'
   /** Whether the reader must receive a `gap` before the next message. */
   #hasGap = false
-  #setReady = (): void => {}
-  #refuse = (_: HearsayError): void => {}
+  readonly #whenReady = Promise.withResolvers<void>()
 
   constructor(
     decode: LenientDecode<V>,
@@ -52,17 +51,14 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
     this.#decode = decode
     this.#keys = keys
     this.#owner = owner
-    this.ready = new Promise((resolve, reject) => {
-      this.#setReady = resolve
-      this.#refuse = reject
-    })
+    this.ready = this.#whenReady.promise
     // An application that never awaits `ready` receives the error from its next read.
     this.ready.catch(() => {})
   }
 
   begun(): void {
     this.#owner.onReady()
-    this.#setReady()
+    this.#whenReady.resolve()
   }
 
   push(message: ByteMessage): void {
@@ -83,7 +79,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   }
 
   override fail(error: HearsayError, isClose?: boolean): void {
-    this.#refuse(error)
+    this.#whenReady.reject(error)
     super.fail(error, isClose)
   }
 
