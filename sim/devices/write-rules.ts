@@ -7,7 +7,6 @@ import { string } from '../../src/client/codecs/codec.ts'
 import type { Version } from '../../src/core/model/entry.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 
 /** A device may treat a value as its own if a node accepted it within this time of the device possibly sending it. */
 const OWN_MS = 4_000
@@ -101,8 +100,8 @@ export class WriteRules {
   }
 
   #attemptsOf(device: string, key: string): Set<string | undefined> {
-    const byKey = getOrInsert(this.#attempts, device, () => new Map())
-    return getOrInsert(byKey, key, () => new Set())
+    const byKey = this.#attempts.getOrInsertComputed(device, () => new Map())
+    return byKey.getOrInsertComputed(key, () => new Set())
   }
 
   /**

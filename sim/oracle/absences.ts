@@ -4,7 +4,6 @@
  */
 
 import type { OriginId } from '../../src/core/model/origin.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 
 /** Linked nodes hear each other more often than this. */
 const SILENCE_MS_MIN = 4_000
@@ -43,8 +42,13 @@ export class Absences {
   }
 
   heard(node: string, peer: string, run: OriginId, nowMs: number): void {
-    const contacts = getOrInsert(this.#contacts, node, () => new Map<string, Contact>())
-    const contact = getOrInsert(contacts, peer, () => ({ firstMs: nowMs, lastMs: nowMs, run, endedSilences: [] }))
+    const contacts = this.#contacts.getOrInsertComputed(node, () => new Map<string, Contact>())
+    const contact = contacts.getOrInsertComputed(peer, () => ({
+      firstMs: nowMs,
+      lastMs: nowMs,
+      run,
+      endedSilences: [],
+    }))
     if (nowMs - contact.lastMs >= SILENCE_MS_MIN)
       contact.endedSilences.push({ run: contact.run, fromMs: contact.lastMs, toMs: nowMs })
     contact.lastMs = nowMs
@@ -52,7 +56,7 @@ export class Absences {
   }
 
   stoppedCleanly(run: OriginId, nowMs: number): void {
-    getOrInsert(this.#stoppedMs, run, () => nowMs)
+    this.#stoppedMs.getOrInsertComputed(run, () => nowMs)
   }
 
   /** Whether the node has ever gone without a message from `peer` for `forgetAfterMs`. */

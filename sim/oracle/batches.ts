@@ -4,7 +4,6 @@ import { collectableFrom, compareVersions, type Entry, type Version } from '../.
 import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
 import { nameOf } from '../../src/core/model/origin.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import type { Exemptions } from './exemptions.ts'
 import type { Shortages } from './shortages.ts'
 import { versionKey, type WipedWrites } from './wiped-writes.ts'
@@ -70,7 +69,7 @@ export class Batches {
     for (const [key, version] of shown) {
       const batch = this.of(version)
       if (batch.length === 0) continue
-      for (const write of getOrInsert(missingByBatch, batch, () => batch.filter(isMissing))) {
+      for (const write of missingByBatch.getOrInsertComputed(batch, () => batch.filter(isMissing))) {
         if (this.#isExcused(version, write)) continue
         return `${key} at ${version.time} of ${version.origin}, but not the write of ${write.key} in the same batch`
       }

@@ -7,7 +7,6 @@
 import type { Version } from '../../src/core/model/entry.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { Replica } from '../../src/core/replica.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 
 export class CopiedRemovals {
   /** Key → the nodes that have removed it early themselves. */
@@ -37,7 +36,7 @@ export class CopiedRemovals {
     for (const [key, removers] of this.#removers) {
       const mayPassOn = removers.has(responder) || this.#copies.get(key)?.has(responder) === true
       if (!mayPassOn || store.heldWithoutValue(key)?.kind === 'live') continue
-      getOrInsert(this.#copies, key, () => new Map()).set(options.name, seen)
+      this.#copies.getOrInsertComputed(key, () => new Map()).set(options.name, seen)
     }
   }
 }

@@ -4,7 +4,6 @@ import type { Member } from '../../src/core/membership/member-table.ts'
 import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 
 interface Holder {
   readonly node: SimNode
@@ -22,7 +21,7 @@ export class DepartedWrites {
 
   /** `by` has just forgotten the run. The first call for a run determines who has its writes. */
   forgotten(run: OriginId, by: SimNode, nodes: readonly SimNode[]): void {
-    getOrInsert(this.#forgottenBy, run, () => new Set()).add(by)
+    this.#forgottenBy.getOrInsertComputed(run, () => new Set()).add(by)
     if (this.#holders.has(run)) return
     const holders: Holder[] = []
     const witnesses = new WeakMap<Replica, readonly OriginId[]>()

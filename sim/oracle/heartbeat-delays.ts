@@ -11,7 +11,6 @@ import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Heartbeat, Message } from '../../src/core/protocol/message.ts'
 import type { NodeClock } from '../cluster/node-clock.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 
 /** Two times or clock offsets count as equal if they differ by less than this. */
 const PRECISION_MS = 0.01
@@ -73,8 +72,8 @@ export class HeartbeatDelays {
     if (host === undefined) return
     const started = (): Receiver => ({ clock, startedMs: nowMs, arrivals: new Map(), vouchers: [] })
     const { heartbeat } = host.replica
-    const own = getOrInsert(this.#departures, heartbeat.origin, () => new Map())
-    this.#receiversByRun.set(heartbeat.origin, getOrInsert(this.#receiversByHost, host, started))
+    const own = this.#departures.getOrInsertComputed(heartbeat.origin, () => new Map())
+    this.#receiversByRun.set(heartbeat.origin, this.#receiversByHost.getOrInsertComputed(host, started))
     if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
   }
 
@@ -108,7 +107,7 @@ export class HeartbeatDelays {
       const { receiver, atMs } = measurement
       clocks.add(receiver.clock)
       const vouchers = receiver.startedMs > write.acceptedMs ? receiver.vouchers.filter((one) => one.atMs < atMs) : []
-      const adoptedMs = vouchers.map((voucher) => getOrInsert(errorsMs, voucher, () => errorOf(voucher)))
+      const adoptedMs = vouchers.map((voucher) => errorsMs.getOrInsertComputed(voucher, () => errorOf(voucher)))
       const lostMs = lostSinceMs(receiver.startedMs, measurement)
       return Math.max(ownErrorMs(measurement, write), ...adoptedMs.map((errorMs) => errorMs + lostMs))
     }
@@ -130,7 +129,7 @@ export class HeartbeatDelays {
   ): void {
     const departure = this.#departures.get(origin)?.get(sequence)
     if (departure === undefined) return
-    const arrivals = getOrInsert(receiver.arrivals, origin, () => [])
+    const arrivals = receiver.arrivals.getOrInsert(origin, [])
     if (arrivals.at(-1)?.departure === departure) return
     arrivals.push({ departure, delayMs: nowMs - departure.atMs, ...how })
   }

@@ -10,7 +10,6 @@ import { lettersOf } from '../../src/core/model/origin.ts'
 import type { Effect } from '../../src/core/protocol/step.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { Coverage } from '../../src/core/state/coverage.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import type { Ledger } from './ledger.ts'
 
 export interface Overwrite {
@@ -42,7 +41,7 @@ export class Overwrites {
   /** Returns the writes of this step. If one call has written a key several times, they appear as one. */
   stepped({ options, origin, coverage }: Replica, effects: readonly Effect[]): readonly Overwrite[] {
     this.#coverages.set(options.name, coverage)
-    const shown = getOrInsert(this.#shown, coverage, () => new Map<string, Entry>())
+    const shown = this.#shown.getOrInsertComputed(coverage, () => new Map<string, Entry>())
     const written: Overwrite[] = []
     for (const effect of effects) {
       if (effect.kind !== 'notify') continue
@@ -80,7 +79,7 @@ export class Overwrites {
 
   /** Returns `undefined` for a known version, as in the event of an expiry. */
   #add(entry: Entry, { versionVector }: Coverage, shown: Entry | undefined): Overwrite | undefined {
-    const all = getOrInsert(this.#byKey, entry.key, () => [])
+    const all = this.#byKey.getOrInsert(entry.key, [])
     const at = all.findLastIndex((one) => compareVersions(one.entry, entry) <= 0)
     if (isSameWrite(all[at]?.entry, entry)) return undefined
     const isReceived = (one: Entry): boolean => versionVector.covers(one) || isSameWrite(shown, one)

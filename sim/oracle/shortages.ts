@@ -11,7 +11,6 @@ import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import type { Body } from '../../src/core/protocol/message.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
 import type { Replica } from '../../src/core/replica.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import { CopiedRemovals } from './copied-removals.ts'
 import { versionKey } from './wiped-writes.ts'
 
@@ -166,7 +165,7 @@ export class Shortages {
     // A transfer that ran short of memory keeps substituting newer entries even after the limit has been lifted.
     const hasHadLimit = Number.isFinite(replica.memory.limits.smallest.bytes) || this.#processes.has(replica)
     if (!hasHadLimit) return
-    const process = getOrInsert(this.#processes, replica, () => new Process(replica))
+    const process = this.#processes.getOrInsertComputed(replica, () => new Process(replica))
     process.stepped(input, effects)
     for (const effect of effects) {
       if (effect.kind === 'append' && effect.record.kind === 'write')
@@ -211,7 +210,7 @@ export class Shortages {
       const isRemovedAhead = this.removers.get(key)?.has(node) === true
       const vectors = { seen: served.seen, seenAtReply: process.seen() }
       this.#recordRemoval(peers, key)
-      getOrInsert(this.#absences, key, () => []).push({
+      this.#absences.getOrInsert(key, []).push({
         ...vectors,
         responder: process,
         isRemovedAhead,
@@ -222,12 +221,12 @@ export class Shortages {
 
   #recordAppliedAhead(nodes: readonly string[], entry: Entry): void {
     for (const version of [entry, valueVersionOf(entry)])
-      for (const node of nodes) getOrInsert(this.#ahead, versionKey(version), () => new Set()).add(node)
+      for (const node of nodes) this.#ahead.getOrInsertComputed(versionKey(version), () => new Set()).add(node)
     if (Number.isFinite(collectableFrom(entry))) this.#recordRemoval(nodes, entry.key)
   }
 
   #recordRemoval(nodes: readonly string[], key: string): void {
-    for (const node of nodes) getOrInsert(this.removers, key, () => new Set()).add(node)
+    for (const node of nodes) this.removers.getOrInsertComputed(key, () => new Set()).add(node)
   }
 }
 

@@ -7,7 +7,6 @@
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
 import { elementKeyOf, shardPrefixOf } from '../../src/core/model/hidden-key.ts'
 import { birthOf, lettersOf, type OriginId } from '../../src/core/model/origin.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import type { ValueOperation } from '../history/operation.ts'
 import type { ExpiryCall } from './latest-request.ts'
 import { versionKey } from './wiped-writes.ts'
@@ -77,14 +76,14 @@ export class ValueLedger {
   made(operations: readonly MadeOperation[]): void {
     const last = operations.at(-1)
     if (last === undefined) return
-    const attempts = getOrInsert(this.#attempts, last.request, () => [])
+    const attempts = this.#attempts.getOrInsert(last.request, [])
     if (attempts.some(({ version }) => isSeen(last.seen, version))) this.repeated.push(last)
     attempts.push(last)
     this.keys.add(last.key)
     this.#byVersion.set(versionKey(last.version), last)
     if (Number.isFinite(endOf(last))) this.ending.add(last.key)
-    const elements = getOrInsert(this.#operations, last.key, () => new Map())
-    for (const one of operations) getOrInsert(elements, one.element, () => []).push(one)
+    const elements = this.#operations.getOrInsertComputed(last.key, () => new Map())
+    for (const one of operations) elements.getOrInsert(one.element, []).push(one)
   }
 
   /** Finds an addition that occurs twice among the covered writes, because two nodes each applied an attempt of it. */
@@ -186,7 +185,7 @@ export function writesRemovalOf({ key, writes, marker, version }: MadeOperation,
 /** All totals that can result if each run contributes a suffix of its additions, which may be empty or complete. */
 export function suffixSumsByRun(additions: readonly MadeOperation[]): ReadonlySet<number> {
   const byRun = new Map<string, number[]>()
-  for (const { version, number } of additions) getOrInsert(byRun, lettersOf(version.origin), () => []).push(number)
+  for (const { version, number } of additions) byRun.getOrInsert(lettersOf(version.origin), []).push(number)
   let sums = new Set([0])
   for (const numbers of byRun.values()) {
     const rests = numbers.map((_, from) => numbers.slice(from).reduce((a, b) => a + b))

@@ -3,8 +3,6 @@
  * generous deadline applies to all of them, and an unusual time is only counted (`history/checks.ts`).
  */
 
-import { getOrInsert } from '../get-or-insert.ts'
-
 /** If a correct cluster misses it, make the cluster faster: it is several times the longest wait of a sweep. */
 export const DEADLINE_MS = 180_000
 /** Begins the name of the counter with the longest wait of a run for one goal, in ms. */
@@ -18,7 +16,7 @@ export class Waits {
 
   /** The first call for a goal begins the wait. */
   isOverdue(goal: string, nowMs: number): boolean {
-    return nowMs - getOrInsert(this.#beganMs, goal, () => nowMs) >= DEADLINE_MS
+    return nowMs - this.#beganMs.getOrInsertComputed(goal, () => nowMs) >= DEADLINE_MS
   }
 
   end(goal: string, nowMs: number): void {

@@ -7,7 +7,6 @@ import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Cast, FaultFamily } from '../faults/family/fault-family.ts'
 import { type Fault, familyOf, PROCESS_KINDS } from '../faults/index.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import type { Plan } from '../plan/plan.ts'
 import { nodeNames } from '../plan/swarm.ts'
 import { World } from '../time/world.ts'
@@ -58,7 +57,7 @@ function inRandomOrder(rng: Rng, kinds: readonly string[]): readonly string[] {
 /** Each group is as likely a target as any other, so that a loop that polls does not draw the faults away from one write. */
 function similarCalls(calls: readonly ProgramCall[]): readonly (readonly ProgramCall[])[] {
   const groups = new Map<string, ProgramCall[]>()
-  for (const call of calls) getOrInsert(groups, `${call.node} ${call.verb}`, () => []).push(call)
+  for (const call of calls) groups.getOrInsert(`${call.node} ${call.verb}`, []).push(call)
   return [...groups.values()]
 }
 

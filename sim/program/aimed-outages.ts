@@ -6,7 +6,6 @@
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between } from '../faults/family/draw.ts'
 import { type Fault, familyOf } from '../faults/index.ts'
-import { getOrInsert } from '../get-or-insert.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Spell } from './course.ts'
 import type { ProgramCall } from './program-calls.ts'
@@ -35,8 +34,8 @@ export class AimedOutages {
     const groups = new Map<string, Activity[]>()
     for (const activity of [...spells, ...calls.flatMap(activityOf)]) {
       const { process, verb, beganMs } = activity
-      getOrInsert(this.#startsMs, process, () => beganMs)
-      if (beganMs < lastMs) getOrInsert(groups, `${verb} of ${process}`, () => []).push(activity)
+      this.#startsMs.getOrInsertComputed(process, () => beganMs)
+      if (beganMs < lastMs) groups.getOrInsert(`${verb} of ${process}`, []).push(activity)
     }
     this.#groups = [...groups.values()]
   }

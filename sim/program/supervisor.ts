@@ -22,23 +22,20 @@ export interface Machine {
 type Cause = 'program' | symbol
 
 export class Supervisor {
-  readonly result: Promise<unknown>
+  readonly #outcome = Promise.withResolvers<unknown>()
+  readonly result: Promise<unknown> = this.#outcome.promise
   readonly #main: (process: SimulatedProcess) => unknown
   readonly #machine: Machine
   readonly #pausedBy = new Set<Cause>()
   #run: MainRun
   /** Who ends the current crash. */
   #keptDownBy: Cause | undefined
-  #settle: (outcome: Promise<unknown>) => void = () => {}
 
   /** Call `begin` next. */
   constructor(main: (process: SimulatedProcess) => unknown, machine: Machine) {
     this.#main = main
     this.#machine = machine
     this.#run = machine.newRun()
-    this.result = new Promise((resolve) => {
-      this.#settle = resolve
-    })
   }
 
   get state(): MainRun['state'] {
@@ -60,7 +57,7 @@ export class Supervisor {
       run.proceed(() => {
         log.ended(how, value)
         run.exit()
-        this.#settle(outcome)
+        this.#outcome.resolve(outcome)
       })
     }
     outcome.then(

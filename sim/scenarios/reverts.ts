@@ -98,9 +98,9 @@ class Reverts {
   }
 
   #clientAt(node: string): Client {
-    const client = this.#clients.get(node) ?? this.#program.connect(node, { discover: false, timeout: 30_000 })
-    this.#clients.set(node, client)
-    return client
+    return this.#clients.getOrInsertComputed(node, () =>
+      this.#program.connect(node, { discover: false, timeout: 30_000 }),
+    )
   }
 
   async #act(step: 'prepare' | 'laterMistake' | 'newerWork', node: string): Promise<void> {

@@ -69,8 +69,7 @@ export function acknowledgements(scene: Scene): Checker {
     },
   }
   const diskOf = (name: string, source = ledger): Disk => {
-    const disk = disks.get(name) ?? { read: 0, seen: new Map<OriginId, number>() }
-    disks.set(name, disk)
+    const disk = disks.getOrInsertComputed(name, () => ({ read: 0, seen: new Map<OriginId, number>() }))
     const durable = source.durable.get(name) ?? 0
     // A crash may have lost the tail of the log, so reading continues at its new end.
     const from = Math.min(disk.read, durable)

@@ -18,7 +18,6 @@ import { formatIdempotencyKey } from '../../../src/core/model/idempotency-key.ts
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Replica } from '../../../src/core/replica.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
 import type { Checker, Scene } from '../../oracle/checker.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
@@ -47,7 +46,7 @@ export function idempotency(scene: Scene): Checker {
         readAll(host.replica)
         return
       }
-      const found = getOrInsert(processes, host.replica, () => new Map())
+      const found = processes.getOrInsertComputed(host.replica, () => new Map())
       const notices = effects
         .filter((effect) => effect.kind === 'notify')
         .filter(({ entries }) => !entries.every(({ key }) => isHistoryKey(key)))

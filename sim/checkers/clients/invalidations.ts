@@ -4,7 +4,6 @@
  */
 
 import { compareVersions, type Version } from '../../../src/core/model/entry.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { InvalidatorEvent } from '../../history/history.ts'
 import { type Checker, isMerged } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -31,7 +30,7 @@ export class Invalidations extends SceneChecker implements Checker {
   #repeat: string | undefined
 
   invalidatorSaw(client: string, event: InvalidatorEvent): void {
-    const cache = getOrInsert(this.#caches, client, () => ({
+    const cache = this.#caches.getOrInsertComputed(client, () => ({
       awaitsReady: true,
       existing: new Map(),
       staleRounds: new Map(),

@@ -4,7 +4,6 @@
  * gets wrong, and it grants no exemption. The calls that write one item must not overlap, so that the last one wins.
  */
 
-import { getOrInsert } from '../../get-or-insert.ts'
 import { type Invariant, Violation } from '../../history/violation.ts'
 
 export const RECIPES_KEEP_DATA: Invariant = {
@@ -46,7 +45,7 @@ export class Journal {
   }
 
   record(item: string, attempt: Attempt): void {
-    getOrInsert(this.#attempts, item, () => []).push(attempt)
+    this.#attempts.getOrInsert(item, []).push(attempt)
   }
 
   /**

@@ -9,7 +9,6 @@ import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
 import type { Host } from '../../../src/host/host.ts'
 import type { Serial } from '../../../src/host/messages/signals.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Subscriber } from '../../history/history.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -91,7 +90,7 @@ export class Messages extends SceneChecker implements Checker {
       serial,
       visible: host.replica.coverage.latestWrites.toEntries(),
     })
-    const { node, atMs, visible } = getOrInsert(this.#publications, text, publish)
+    const { node, atMs, visible } = this.#publications.getOrInsertComputed(text, publish)
     const missing = visible.find((write) => !host.covers([write]))
     if (missing === undefined || node === name || nowMs - atMs >= WAIT_MS) return
     if (this.isExempt('messageAtFullDisk', !host.isReplicating)) return
@@ -102,7 +101,7 @@ export class Messages extends SceneChecker implements Checker {
 
   #faultOfReceipt(subscriber: Subscriber, event: ChannelEvent<string>): string | undefined {
     const { name, prefix } = subscriber
-    const received = getOrInsert(this.#received, subscriber, () => ({
+    const received = this.#received.getOrInsertComputed(subscriber, () => ({
       texts: new Set<string>(),
       previous: undefined,
       beforeGap: [],

@@ -11,7 +11,6 @@ import type { Entry } from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { isLineTooSlow } from '../../oracle/line-delays.ts'
@@ -94,7 +93,7 @@ export class LastWrites extends SceneChecker implements Checker {
     const keeps = (name: string, write: Entry): boolean => {
       const other = this.#stops.get(name)
       if (hasSuccessor && other !== undefined) return !other.hasHandedOver && covers(other.seen, write)
-      const seen = getOrInsert(vectors, name, () => this.#seenBy(name))
+      const seen = vectors.getOrInsertComputed(name, () => this.#seenBy(name))
       return covers(seen, write)
     }
     this.#dropOldEnds()

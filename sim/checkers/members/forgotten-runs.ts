@@ -35,8 +35,7 @@ export function forgottenRuns({ nodes, ledger }: Scene): Checker {
   }
   const note = (name: string, record: LogRecord): void => {
     if (record.kind !== 'forgottenRuns') return
-    const ofNode = marks.get(name) ?? new Map()
-    marks.set(name, ofNode)
+    const ofNode = marks.getOrInsertComputed(name, () => new Map())
     for (const mark of record.runs) {
       const before = ofNode.get(nameOf(mark))
       if (before === undefined || isUpTo(before, mark)) ofNode.set(nameOf(mark), mark)

@@ -9,7 +9,6 @@ import { hasCommon } from '../../../src/core/lifecycle/cluster-identity.ts'
 import type { OriginId } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { ClientLease, LeaseClient } from '../../history/history.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -147,7 +146,7 @@ export class Leases extends SceneChecker implements Checker {
   }
 
   #grantsOf(name: string): Grant[] {
-    return getOrInsert(this.#grants, name, () => [])
+    return this.#grants.getOrInsert(name, [])
   }
 
   /** The latest grant of that name, unless it may overlap with this one. */
@@ -272,7 +271,7 @@ export class Leases extends SceneChecker implements Checker {
   #saved(grant: Grant, { saving: count, savingSinceMs }: Candidate): void {
     if (count === undefined) return
     const { name, node } = grant
-    const saves = getOrInsert(this.#saves, name, () => [])
+    const saves = this.#saves.getOrInsert(name, [])
     const older = saves.find((one) => one.count === count || (one.atMs < savingSinceMs && one.count > count))
     if (older !== undefined)
       throw this.broken(

@@ -4,8 +4,6 @@
  * instead, which allows a stricter check.
  */
 
-import { getOrInsert } from '../../get-or-insert.ts'
-
 interface Holder {
   readonly name: string
   readonly token: number
@@ -25,7 +23,7 @@ export class SavedStates<H extends Holder> {
   readonly #attempts = new Map<string, Attempt<H>[]>()
 
   saving(holder: H, generation: number, value: Uint8Array): void {
-    getOrInsert(this.#attempts, holder.name, () => []).push({
+    this.#attempts.getOrInsert(holder.name, []).push({
       holder,
       generation,
       text: textOf(value),

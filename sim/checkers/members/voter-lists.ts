@@ -7,7 +7,6 @@
 import type { Seats } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { siteOf } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { votersWithoutPromises } from '../../oracle/lost-promises.ts'
@@ -101,7 +100,7 @@ export class VoterLists extends SceneChecker implements Checker {
     const voters = holders.map((holder) => holder.node)
     if (sharesWrongSecret(node, this.scene))
       throw this.broken(`${name} has the voters ${voters.join(', ')}, although it has a wrong secret and started empty`)
-    const known = getOrInsert(this.#lists, epoch, () => voters)
+    const known = this.#lists.getOrInsertComputed(epoch, () => voters)
     if (`${known}` === `${voters}`) return
     const isExplained = (voter: string, seat: number): boolean => voter === known[seat] || this.#replacements.has(voter)
     if (this.isExempt('votersReplacedByOperator', voters.length === known.length && voters.every(isExplained))) return

@@ -10,7 +10,6 @@ import type { Body, ForgottenQuery, Message, Piece } from '../../../src/core/pro
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
@@ -85,7 +84,10 @@ export class AbridgedLists extends SceneChecker implements Checker {
       case 'pull':
       case 'cellsRequest':
         if (body.restHash === undefined) break
-        getOrInsert(this.#exchanges, body.exchange, () => ({ ofRequester: new Map(latestWrites), ofResponder: [] }))
+        this.#exchanges.getOrInsertComputed(body.exchange, () => ({
+          ofRequester: new Map(latestWrites),
+          ofResponder: [],
+        }))
         break
       case 'forgottenQuery':
         this.#forgotten.set(textOf(body), body.restHash === undefined ? [] : replica.membership.forgottenRuns.all())

@@ -11,7 +11,6 @@ import { aheadByOf } from '../../../src/core/model/origin.ts'
 import type { Heartbeat } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
@@ -53,8 +52,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     const { world } = this.scene
     if (node.host === undefined) return
-    const process = getOrInsert(
-      this.#processes,
+    const process = this.#processes.getOrInsertComputed(
       node.host,
       (): Process => ({
         heard: new Map(),

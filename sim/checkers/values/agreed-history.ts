@@ -6,7 +6,6 @@
 
 import { compareVersions, type Entry, isSameWrite, type Version } from '../../../src/core/model/entry.ts'
 import type { Change, Put } from '../../../src/core/model/write-request.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
 import { NO_VALUE, type RegisterCall } from '../../oracle/linearizability.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
@@ -60,7 +59,7 @@ export class AgreedHistory {
     this.#calls = calls
     this.#ledger = ledger
     this.#ends = calls.flatMap(({ end }) => end ?? []).sort((one, other) => one.at - other.at)
-    for (const entry of ledger.writesOf(key)) getOrInsert(this.#entries, textOf(entry), () => []).push(entry)
+    for (const entry of ledger.writesOf(key)) this.#entries.getOrInsert(textOf(entry), []).push(entry)
   }
 
   registerCalls(clock: ExpiryClock): readonly RegisterCall[] {

@@ -6,7 +6,6 @@
 
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import type { Call } from './agreed-history.ts'
 
@@ -65,7 +64,7 @@ export class AgreedKeys {
   }
 
   #add(key: string, call: Call): KeyCalls {
-    const ofKey = getOrInsert(this.#byKey, key, () => ({ calls: [], hasAgreedCall: false, isFollowed: true }))
+    const ofKey = this.#byKey.getOrInsertComputed(key, () => ({ calls: [], hasAgreedCall: false, isFollowed: true }))
     const { kind = 'read' } = call.change ?? {}
     const fitsRegister = ['read', 'put', 'delete'].includes(kind) && ofKey.calls.length < USER_CALLS_MAX
     if (this.#scene.hasUserProgram && !fitsRegister) ofKey.isFollowed = false

@@ -12,7 +12,6 @@ import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { type Overwrite, Overwrites } from '../../oracle/overwrites.ts'
@@ -62,7 +61,7 @@ export class KeyHistory extends SceneChecker implements Checker {
       if (found.length > 1) fail(`${found.length} revisions`)
       if (found.some((revision) => !this.#describes(revision, write))) fail('a revision with wrong values')
       if (found.length > 0 || !replica.coverage.versionVector.covers(entry) || !this.#isChangeOfClient(write)) continue
-      const gaps = getOrInsert(gapsByKey, entry.key, () => gapReport(replica, entry.key).gaps)
+      const gaps = gapsByKey.getOrInsertComputed(entry.key, () => gapReport(replica, entry.key).gaps)
       if (!gaps.some((gap) => this.#explains(gap, write))) fail('neither a revision nor a gap')
     }
   }
@@ -113,7 +112,7 @@ function revisionsByVersion({ store, state }: Replica): ReadonlyMap<string, read
     if (entry.kind !== 'live' || !isRevisionKey(entry.key) || isExpired(entry, unixMsFromHlc(state.clock.last)))
       continue
     const revision = decodeRevision(entry.value, entry.origin)
-    if (revision !== undefined) getOrInsert(revisions, versionKey(revision.version), () => []).push(revision)
+    if (revision !== undefined) revisions.getOrInsert(versionKey(revision.version), []).push(revision)
   }
   return revisions
 }

@@ -8,7 +8,6 @@ import { type Entry, isRemoval, type Version } from '../../../src/core/model/ent
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
 import { continuedShards, resetShards } from './deleted-counts.ts'
@@ -30,7 +29,7 @@ export class PendingRecounts {
   }
 
   replayed({ name, host }: SimNode): void {
-    if (host !== undefined) getOrInsert(this.#coverages, name, () => []).push(host.replica.coverage)
+    if (host !== undefined) this.#coverages.getOrInsert(name, []).push(host.replica.coverage)
   }
 
   /** Whether `source` may show an addition although these removals have seen it. */

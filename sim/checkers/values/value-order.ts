@@ -10,7 +10,6 @@
 import type { Entry, Version } from '../../../src/core/model/entry.ts'
 import type { OriginId } from '../../../src/core/model/origin.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Call, WatchEvents } from '../../history/history.ts'
 import type { Checker } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -77,7 +76,7 @@ export class ValueOrder extends SceneChecker implements Checker {
       const view = { key, parts: partsIn(entry), node, askedMs: calledMs, hadSeen }
       this.#checkView(
         `a reader of ${node}`,
-        getOrInsert(this.#processes, host, () => new Map()),
+        this.#processes.getOrInsertComputed(host, () => new Map()),
         view,
       )
       this.#checkView(client, knowledgeOf(this.#sessions, client), view)
@@ -147,7 +146,7 @@ export class ValueOrder extends SceneChecker implements Checker {
   }
 
   #learn(client: string, key: string, part: Part, state: Sighting['state']): void {
-    const sightings = getOrInsert(knowledgeOf(this.#sessions, client), key, () => new Map())
+    const sightings = knowledgeOf(this.#sessions, client).getOrInsertComputed(key, () => new Map())
     const former = sightings.get(part)?.state
     if (former !== 'removed' && former !== state) sightings.set(part, { state, atMs: this.scene.world.nowMs })
   }
@@ -155,7 +154,7 @@ export class ValueOrder extends SceneChecker implements Checker {
   #checkView(observer: string, knowledge: Knowledge, view: View): void {
     const { key, parts, node, askedMs } = view
     const atMs = this.scene.world.nowMs
-    const sightings = getOrInsert(knowledge, key, () => new Map())
+    const sightings = knowledge.getOrInsertComputed(key, () => new Map())
     for (const [part, sighting] of sightings) {
       const isUnchanged = parts.has(part) === (sighting.state === 'present')
       if (isUnchanged || sighting.atMs > askedMs) continue
@@ -221,5 +220,5 @@ function isInsertion({ how }: MadeOperation): boolean {
 }
 
 function knowledgeOf(byClient: Map<string, Knowledge>, client: string): Knowledge {
-  return getOrInsert(byClient, client, () => new Map())
+  return byClient.getOrInsertComputed(client, () => new Map())
 }

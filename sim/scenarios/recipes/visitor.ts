@@ -6,7 +6,6 @@ import { HearsayError } from '../../../src/core/errors.ts'
 import type { Rng } from '../../../src/core/model/rng.ts'
 import { Journal, type Occasion, RECIPES_KEEP_DATA, type Write } from '../../checkers/clients/journal.ts'
 import { anyOf } from '../../faults/family/draw.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
 import type { Program } from '../../program/program.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
@@ -44,7 +43,7 @@ export class Servers {
   }
 
   clientAt(node: string): Client<string> {
-    return getOrInsert(this.#clients, node, () => this.program.connectBeside(node, { codec: string }))
+    return this.#clients.getOrInsertComputed(node, () => this.program.connectBeside(node, { codec: string }))
   }
 
   /** The nodes to which the load balancer sends requests. */

@@ -172,8 +172,7 @@ export class RevocationTable implements RowObserver {
   }
 
   #noteWrite(author: OriginId, time: number): Authored {
-    const authored = this.#authors.get(author) ?? { rows: new Set(), early: new Set(), latest: 0 }
-    this.#authors.set(author, authored)
+    const authored = this.#authors.getOrInsertComputed(author, () => ({ rows: new Set(), early: new Set(), latest: 0 }))
     if (time > authored.latest) this.#news.add(author)
     authored.latest = Math.max(authored.latest, time)
     this.changes++

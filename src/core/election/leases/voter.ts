@@ -385,12 +385,7 @@ export class Voter {
   }
 
   #leaseOf(name: string): Lease {
-    let lease = this.#leases.get(name)
-    if (lease === undefined) {
-      lease = newLease(this.#floor)
-      this.#leases.set(name, lease)
-    }
-    return lease
+    return this.#leases.getOrInsertComputed(name, () => newLease(this.#floor))
   }
 
   #reportHolder(from: string, question: Question, nowMs: number): void {

@@ -68,9 +68,8 @@ export class ShardCache {
     }
     const shards = borrowed.map(detached)
     keepDecoded(shards)
-    const lists = this.#lists.get(owner) ?? new Map<string, CachedList>()
+    const lists = this.#lists.getOrInsertComputed(owner, () => new Map<string, CachedList>())
     lists.set(element, { shards, changed: new Set() })
-    this.#lists.set(owner, lists)
     this.#bytes += bytes
     return shards
   }
