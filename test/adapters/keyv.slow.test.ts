@@ -1,6 +1,7 @@
 /** The Keyv adapter clears a large namespace. */
 
-import Keyv from 'keyv-5'
+import Keyv6 from 'keyv'
+import Keyv5 from 'keyv-5'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { connect } from '../../src/client/connect.ts'
@@ -20,9 +21,12 @@ afterAll(async () => {
   await node.close()
 })
 
-describe('hearsay/keyv', () => {
+describe.each([
+  [5, Keyv5 as unknown as typeof Keyv6],
+  [6, Keyv6],
+])('hearsay/keyv under Keyv %i', (version, Keyv) => {
   it('clears a namespace of any size, and no other namespace', async () => {
-    const store = client.sub('many/')
+    const store = client.sub(`many${version}/`)
     const [big, small] = ['big', 'small'].map((namespace) => new Keyv({ store: new KeyvHearsay(store), namespace }))
     const keys = Array.from({ length: 2_500 }, (_, i) => `${i}`)
     await big?.setMany(keys.map((key) => ({ key, value: key })))
