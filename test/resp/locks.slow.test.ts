@@ -18,6 +18,8 @@ const ifOwn = (call: string): string =>
 const RELEASE = ifOwn('"del",KEYS[1]')
 const EXTEND = ifOwn('"pexpire",KEYS[1],ARGV[2]')
 
+const PYTHON_8_2_EXTEND = 'f650ac2fa05156805541dd787a3caff19639971b'
+const PYTHON_8_2_REACQUIRE = 'b7a29bc31ede01e829a4ff0e816bb6aeb9d00dc9'
 const SESAME_ACQUIRE = '6d9bc8e0d055cc1b78e5e2e827519051ffab4c72'
 const SESAME_EXTEND = '16f6f2362ddb7b10e30cdf6308bdac3ab8f92358'
 const SESAME_RELEASE = 'f4687b567912904ec2fd69635c950d0c746a81d3'
@@ -27,6 +29,13 @@ const OUTCOMES = [
   // The script, the hash of its plain spelling and its arguments. The outcomes for no value, "me" and "you".
   ['redis-py extend', 'c29de94c43cfd616681372fcf17fb9ea5739abeb', 'me 120000 0', '0', '1 me 3', '0 you 1'],
   ['redis-py extend anew', 'c29de94c43cfd616681372fcf17fb9ea5739abeb', 'me 120000 1', '0', '1 me 2', '0 you 1'],
+  ['redis-py extend to nothing', 'c29de94c43cfd616681372fcf17fb9ea5739abeb', 'me 0 1', '0', '1', '0 you 1'],
+  ['redis-py 8.2 extend', PYTHON_8_2_EXTEND, 'me 120000 0', '0', '1 me 3', '0 you 1'],
+  ['redis-py 8.2 extend anew', PYTHON_8_2_EXTEND, 'me 120000 1', '0', '1 me 2', '0 you 1'],
+  ['redis-py 8.2 extend to nothing', PYTHON_8_2_EXTEND, 'me 0 1', '0', '1 me 1', '0 you 1'],
+  ['redis-py 8.2 shorten to nothing', PYTHON_8_2_EXTEND, 'me -120000 0', '0', '1 me 1', '0 you 1'],
+  ['redis-py 8.2 reacquire', PYTHON_8_2_REACQUIRE, 'me 120000', '0', '1 me 2', '0 you 1'],
+  ['redis-py 8.2 reacquire for no time', PYTHON_8_2_REACQUIRE, 'me 0', '0', '1 me 1', '0 you 1'],
   ['GET and EXPIRE', 'cef24766333b0e6444df11c172dd7c78afc3c229', 'me 120', '0', '1 me 2', '0 you 1'],
   ['Laravel add', 'ae24019ddc1ec58d72932113f8d0eede45872d42', 'me 120', 'OK me 2', 'null me 1', 'null you 1'],
   ['Laravel refresh', '5416972be4109addb2a72724ee2af25c1985d505', 'me 120', '0', '1 me 2', '0 you 1'],

@@ -44,6 +44,11 @@ const rejected = (answer: Answer): Outcome => ({ answer, isRejected: true })
 const acquiring: Rule = ({ value }, args) => (value === undefined ? hold(1, args) : rejected(0))
 const releasing: Rule = ({ isOwn }) => (isOwn ? free(1) : { answer: 0 })
 const extending: Rule = ({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 })
+/** Adds to the remaining time to live if the last argument is `0`, and otherwise replaces it. */
+const prolonging: Rule = ({ isOwn, leftMs }, args) => {
+  if (!isOwn || leftMs === NO_EXPIRY) return { answer: 0 }
+  return { answer: 1, ttlMs: Math.min(integerAt(args, 1) + (optionAt(args, 2) === '0' ? leftMs : 0), TTL_MS_MAX) }
+}
 
 const selectAndAcquire = selectingScriptOf(acquiring)
 const selectAndRelease = selectingScriptOf(releasing)
@@ -67,13 +72,17 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   cef24766333b0e6444df11c172dd7c78afc3c229: scriptOf(({ isOwn }, args) =>
     isOwn ? hold(1, args, 1, 'ex') : { answer: 0 },
   ),
-  // redis-py: `release`, `reacquire` and `extend`.
+  // redis-py: `release`, and the `reacquire` and `extend` of 4.0 to 8.1.
   '55f58b294d9c45f4a8c8f8ae4bfe00c0e2ec2ab0': release,
   '3797dc915085a8a59a4a31d9141862e9c0de14f0': extend,
-  c29de94c43cfd616681372fcf17fb9ea5739abeb: scriptOf(({ isOwn, leftMs }, args) => {
-    if (!isOwn || leftMs === NO_EXPIRY) return { answer: 0 }
-    return { answer: 1, ttlMs: Math.min(integerAt(args, 1) + (optionAt(args, 2) === '0' ? leftMs : 0), TTL_MS_MAX) }
-  }),
+  c29de94c43cfd616681372fcf17fb9ea5739abeb: scriptOf(prolonging),
+  // The same two in redis-py 8.2.
+  b7a29bc31ede01e829a4ff0e816bb6aeb9d00dc9: scriptOf(
+    neverFreeing(({ isOwn }, args) =>
+      isOwn ? { answer: 1, ttlMs: Math.min(integerAt(args, 1), TTL_MS_MAX) } : { answer: 0 },
+    ),
+  ),
+  f650ac2fa05156805541dd787a3caff19639971b: scriptOf(neverFreeing(prolonging)),
   // Laravel: `Cache::add`.
   ae24019ddc1ec58d72932113f8d0eede45872d42: scriptOf(({ value }, args) =>
     value === undefined ? hold('OK', args, 1, 'ex') : rejected(null),
@@ -146,6 +155,15 @@ export function plainSpelling(text: string): string {
     .replace(/^if \( (.*?) \) then /, 'if $1 then ')
     .replace(/^if (argv \[ 1 \]) = = (.*?) then /, 'if $2 = = $1 then ')
     .replace(/\) end return 0$/, ') else return 0 end')
+}
+
+/** The same rule, except that a time to live of 0 or less leaves the lock as it is. */
+function neverFreeing(rule: Rule): Rule {
+  return (lock, args) => {
+    const outcome = rule(lock, args)
+    const wouldFree = typeof outcome.ttlMs === 'number' && outcome.ttlMs <= 0
+    return wouldFree ? { answer: outcome.answer } : outcome
+  }
 }
 
 function scriptOf(rule: Rule, tokenAt = 0): Script {
