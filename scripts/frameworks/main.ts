@@ -1,7 +1,6 @@
 /**
  * `npm run frameworks -- [names…]`: runs the example applications of docs/frameworks.md with the real frameworks, in
- * development and in production. It installs them outside of the repository, and needs a POSIX shell and Node.js 24
- * or later.
+ * development and in production. It installs them outside of the repository, and needs a POSIX shell.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -43,6 +43,7 @@ export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
         'rate-limit-redis rate-limiter-flexible @fastify/rate-limit redlock redis-semaphore',
         '@sesamecare-oss/redlock @hocuspocus/server @hocuspocus/provider @hocuspocus/extension-redis ws',
         'better-auth @better-auth/core @better-auth/redis-storage @fortedigital/nextjs-cache-handler',
+        '@trieb.work/nextjs-turbo-redis-cache',
         '@nestjs/common @nestjs/core @nestjs/platform-express reflect-metadata rxjs',
         '@nestjs/throttler @nest-lab/throttler-storage-redis',
         'react react-dom vue svelte jsdom global-jsdom fake-indexeddb y-indexeddb quill y-quill',
@@ -55,10 +56,10 @@ export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
   },
   'older-peers': {
     packages: {
-      redis: '4.7.0',
+      redis: '4',
       keyv: '5',
       '@keyv/redis': '5',
-      ...latest('cache-manager @neshca/cache-handler @trieb.work/nextjs-turbo-redis-cache'),
+      ...latest('cache-manager @neshca/cache-handler'),
     },
     files: ['older-peers.js'],
   },

@@ -4,30 +4,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import KeyvRedis from '@keyv/redis'
 import createHandler from '@neshca/cache-handler/redis-strings'
-import { RedisStringsHandler } from '@trieb.work/nextjs-turbo-redis-cache'
 import { createCache } from 'cache-manager'
 import Keyv from 'keyv'
 import { createClient } from 'redis'
-import { a, b, replicated, until } from './cluster.js'
+import { a, b, replicated } from './cluster.js'
 import { checkPageCache } from './page-cache.js'
 
 const clients = await Promise.all([a, b].map((node) => createClient({ url: node.redisUrl }).connect()))
 
 test('@neshca/cache-handler', () => checkPageCache(clients.map((client) => createHandler({ client }))))
-
-test('@trieb.work/nextjs-turbo-redis-cache', async () => {
-  for (const client of clients) await client.configSet('notify-keyspace-events', 'Exe')
-  const [one, two] = [a, b].map(
-    ({ redisUrl }) => new RedisStringsHandler({ redisUrl, keyPrefix: 'turbo:', inMemoryCachingTime: 0 }),
-  )
-  const context = { kind: 'FETCH', tags: ['news'], softTags: [], revalidate: 600 }
-  const value = { kind: 'FETCH', data: { body: 'hello' }, revalidate: 600 }
-  assert.equal(await two.get('/other', context), null)
-  await one.set('/home', value, context)
-  await until(async () => (await two.get('/home', context))?.value.data.body === 'hello')
-  await one.revalidateTag('news')
-  await until(async () => (await two.get('/home', context)) === null)
-})
 
 test('cache-manager with @keyv/redis', async () => {
   const [one, two] = [a, b].map(({ redisUrl }) =>

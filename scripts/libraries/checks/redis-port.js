@@ -13,6 +13,7 @@ import { APP_GUARD, NestFactory } from '@nestjs/core'
 import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
 import { Redlock as SesameRedlock } from '@sesamecare-oss/redlock'
 import { createAdapter } from '@socket.io/redis-adapter'
+import { RedisStringsHandler } from '@trieb.work/nextjs-turbo-redis-cache'
 import { betterAuth } from 'better-auth'
 import { memoryAdapter } from 'better-auth/adapters/memory'
 import { RedisStore } from 'connect-redis'
@@ -179,6 +180,20 @@ test('@keyv/redis', async () => {
 })
 
 test('@fortedigital/nextjs-cache-handler', () => checkPageCache(clients.map((client) => createHandler({ client }))))
+
+test('@trieb.work/nextjs-turbo-redis-cache', async () => {
+  for (const client of clients) await client.configSet('notify-keyspace-events', 'Exe')
+  const [one, two] = [a, b].map(
+    ({ redisUrl }) => new RedisStringsHandler({ redisUrl, keyPrefix: 'turbo:', inMemoryCachingTime: 0 }),
+  )
+  const context = { kind: 'FETCH', tags: ['news'], softTags: [], revalidate: 600 }
+  const value = { kind: 'FETCH', data: { body: 'hello' }, revalidate: 600 }
+  assert.equal(await two.get('/other', context), null)
+  await one.set('/home', value, context)
+  await until(async () => (await two.get('/home', context))?.value.data.body === 'hello')
+  await one.revalidateTag('news')
+  await until(async () => (await two.get('/home', context)) === null)
+})
 
 test('redlock', async () => {
   const [one, two] = URLS.map((url) => new Redlock([new Redis(url)], { retryCount: 0 }))
