@@ -52,7 +52,7 @@ export async function secrets(say: Say, scope: Scope, { seconds = 50 }: { second
 async function hasRead({ admin }: Client<string>, step: string): Promise<void> {
   const ids = readSecrets(step, 'step').all.map(({ id }) => id)
   await until('the node has read its secret file', READ_MS, async () => {
-    const { access, secretIds = [] } = await admin.status()
+    const { access, secretIds } = await admin.status()
     return access === 'secret' && secretIds.join() === ids.join()
   })
 }

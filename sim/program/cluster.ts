@@ -13,7 +13,7 @@ import type { TestCluster } from '../../src/local/test-cluster.ts'
  * seconds, and then up to 10 seconds until the voters vote again. `crash` and `stop` wait until the node's clients have
  * seen their connections close, for at most 5 seconds.
  */
-export interface Cluster {
+export interface Cluster extends Pick<TestCluster, 'stop' | 'converged'> {
   readonly seed: number
   /** The current nodes, oldest first. `addNode`, `stopNode` and `killNode` change them. */
   readonly nodes: readonly string[]
@@ -61,8 +61,8 @@ export interface Cluster {
   say(text: string): void
 }
 
-/** What `simulate` passes to a workload: a `Cluster` that also has all calls of a `TestCluster`. */
-export interface SimulatedCluster extends Cluster, Pick<TestCluster, 'stop' | 'converged'> {}
+/** Another name for `Cluster`. */
+export type SimulatedCluster = Cluster
 
 /** What `runProcess` passes to `main`. Its clients and sleeps belong to the process, and stop when it crashes or is paused. */
 export interface SimulatedProcess extends Pick<Cluster, 'connect' | 'sleep' | 'now' | 'random'> {}

@@ -2,19 +2,16 @@
 
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Fault } from '../faults/index.ts'
-import type { SimulatedCluster } from './cluster.ts'
 import { isSameFailure } from './failures.ts'
 import { type SimulateResult, simulateQuietly } from './simulate.ts'
 import type { SimulateOptions } from './simulate-options.ts'
-
-type Result = Required<SimulateResult>
 
 /**
  * Runs `simulate` with these options, and then again with fewer and fewer of its faults, for as long as the run fails in
  * the same way: with the same kind of error, thrown at the same place in your code. Resolves with the last failing run, which needs each of its `faults`. A run that is `ok` is returned as
  * it is. The program runs many times, so it must create its state inside `workload`. Rejects as `simulate` does.
  */
-export async function shrinkFaults(options: SimulateOptions<SimulatedCluster>): Promise<Required<SimulateResult>> {
+export async function shrinkFaults(options: SimulateOptions): Promise<SimulateResult> {
   let smallest = await simulateQuietly(options)
   if (smallest.ok) return smallest
   const { aimFaults: _, ...unaimed } = options
@@ -32,10 +29,7 @@ export async function shrinkFaults(options: SimulateOptions<SimulatedCluster>): 
 }
 
 /** Resolves with `undefined` if the list is invalid, as when a fault strikes a node that no longer joins. */
-async function tryWith(
-  options: SimulateOptions<SimulatedCluster>,
-  faults: readonly Fault[],
-): Promise<Result | undefined> {
+async function tryWith(options: SimulateOptions, faults: readonly Fault[]): Promise<SimulateResult | undefined> {
   try {
     return await simulateQuietly({ ...options, faults })
   } catch (error) {

@@ -10,8 +10,8 @@ import { checkPlan } from '../plan/plan-text.ts'
 import { drawPlan } from '../plan/swarm.ts'
 import type { Cluster } from './cluster.ts'
 
-/** The cluster, its faults, and your program. A program that calls `stop` or `converged` needs `SimulatedCluster` as `C`. */
-export interface SimulateOptions<C extends Cluster = Cluster> {
+/** The cluster, its faults, and your program. */
+export interface SimulateOptions {
   /** An integer, 0 to 2^32 − 1, that decides everything the other options leave open. Default 1. */
   readonly seed?: number
   /** Number of nodes, 1 to 500. Their names are `n1`, `n2`, … Default 3. */
@@ -51,7 +51,7 @@ export interface SimulateOptions<C extends Cluster = Cluster> {
    */
   readonly likeLocal?: boolean
   /** Your program. If it rejects, the run fails and ends. */
-  workload(cluster: C): Promise<void>
+  workload(cluster: Cluster): Promise<void>
 }
 
 const HUB_SEEDS = 3

@@ -74,8 +74,7 @@ export class SessionStore extends ExpressStore {
   /** Finds a session, or `null`. */
   override get(id: string, done: SessionCallback<SessionData | null>): void
   /** Finds a session of a type that the caller declares, as applications of Fastify do. */
-  // biome-ignore lint/suspicious/noExplicitAny: with a type parameter, a mock of this method could not return a session.
-  override get(id: string, done: SessionCallback<any>): void
+  override get<Session>(id: string, done: SessionCallback<Session>): void
   /** Repeats the first signature, because `promisify` uses the last one. */
   override get(id: string, done: SessionCallback<SessionData | null>): void
   override get(id: string, done: SessionCallback<SessionData | null>): void {

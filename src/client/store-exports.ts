@@ -27,6 +27,7 @@ export type {
 export type { ConflictsOptions, HistoryOptions, PrefixMemoryOptions } from './admin.ts'
 export type { CallOptions } from './calls/call-options.ts'
 export type { TracedCall } from './calls/call-tracing.ts'
+export type { DisposableIterator } from './calls/disposable-iterator.ts'
 export type { RangeOptions } from './calls/range-options.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'
 export { type StandardSchema, withSchema } from './codecs/schema-codec.ts'

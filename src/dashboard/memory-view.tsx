@@ -39,7 +39,7 @@ export function MemoryView({ statuses }: { readonly statuses: readonly StatusRep
 }
 
 function NodeRow({ status }: { readonly status: StatusReport }): JSX.Element {
-  const { name, memory, counters, outOfSync = [] } = status
+  const { name, memory, counters, outOfSync } = status
   if (memory === undefined) {
     return (
       <tr>

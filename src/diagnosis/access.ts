@@ -8,7 +8,7 @@ import { byNumber, duration, listWords, moment } from './words.ts'
 export const RENEWAL_MS_LEAST: number = 14 * 86_400_000
 
 export function checkSecrets(inspections: readonly NodeInspection[]): readonly Finding[] {
-  const nodes = inspections.map(({ status: { name, access = 'open', secretIds = [] } }) => {
+  const nodes = inspections.map(({ status: { name, access, secretIds } }) => {
     const ids = [...secretIds].sort()
     return { name, words: [...ids, ...(access === 'open' ? ['none'] : [])].join(', ') }
   })

@@ -54,7 +54,7 @@ export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' |
 const ADVICE_ON_SILENCE = 'check that its machine is running, and the line, firewalls and proxies on the way'
 
 /** A seed at which nothing listens is left to `checkMembers`. */
-function checkDials({ name, seedFailures = [] }: StatusReport): readonly Finding[] {
+function checkDials({ name, seedFailures }: StatusReport): readonly Finding[] {
   return seedFailures.flatMap(({ seed, reason }) => {
     const advice = adviceOnDial(reason) ?? (reason.includes('ETIMEDOUT') ? ADVICE_ON_SILENCE : undefined)
     return advice === undefined
@@ -70,7 +70,7 @@ function checkDials({ name, seedFailures = [] }: StatusReport): readonly Finding
 
 /** Finds nodes that serve, but are not ready because they may lack data. */
 export function checkReadiness(inspections: readonly NodeInspection[]): readonly Finding[] {
-  return inspections.flatMap(({ status: { name, state, awaitedMembers = [] } }) => {
+  return inspections.flatMap(({ status: { name, state, awaitedMembers } }) => {
     if (state !== 'running' || awaitedMembers.length === 0) return []
     const what = `${name} is not ready: it is still catching up with ${namesOrCount(awaitedMembers)}`
     const advice = 'stop no other node until it is ready; if this lasts, check its memory, its disk and its network'

@@ -142,7 +142,7 @@ function limitAdvice(memory: MemoryReport, down: readonly string[]): string {
 /** Warns only if a member delays garbage collection, because otherwise a backlog disappears within seconds. */
 function checkBacklogs(all: readonly Reporting[]): readonly Finding[] {
   const waiting = all.filter(
-    ({ memory, tombstonesAwait, outOfSync = [] }) =>
+    ({ memory, tombstonesAwait, outOfSync }) =>
       isNearBudget(memory) && tombstonesAwait.some((name) => !outOfSync.includes(name)),
   )
   const awaited = namesOrCount([...new Set(waiting.flatMap(({ tombstonesAwait }) => tombstonesAwait))])
@@ -157,8 +157,8 @@ function checkBacklogs(all: readonly Reporting[]): readonly Finding[] {
 }
 
 function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
-  const reporters = all.filter(({ outOfSync = [] }) => outOfSync.length > 0)
-  const members = [...new Set(reporters.flatMap(({ outOfSync = [] }) => outOfSync))].sort()
+  const reporters = all.filter(({ outOfSync }) => outOfSync.length > 0)
+  const members = [...new Set(reporters.flatMap(({ outOfSync }) => outOfSync))].sort()
   if (members.length === 0) return []
   const what = `${namesOrCount(members)} ${byNumber(members, 'is', 'are')} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
   const name = members.length === 1 ? members[0] : 'NAME'

@@ -33,7 +33,7 @@ function checkRoom(views: readonly NodeView[]): readonly Finding[] {
   const [neediest] = short.toSorted((a, b) => neededBytesOf(b.memory) - neededBytesOf(a.memory))
   if (neediest === undefined) return []
   const { memory } = neediest
-  const { dataBytes = 0, expiringBytes = 0, limitBytes = 0 } = memory
+  const { dataBytes, expiringBytes, limitBytes = 0 } = memory
   const advisedMiB = Math.ceil((HEADROOM_FACTOR * neededBytesOf(memory)) / MIB)
   const names = namesOrCount(short.map(({ name }) => name))
   const usage = `the data takes ${size(dataBytes)} of ${size(limitBytes)}, and ${size(expiringBytes)} of it expires`
@@ -42,13 +42,12 @@ function checkRoom(views: readonly NodeView[]): readonly Finding[] {
   return [found('warn', what, advice, 'renewed-values-lack-the-memory-for-a-partition')]
 }
 
-/** Older nodes do not report these figures. */
 function lacksRoom(memory: MemoryReport): boolean {
-  const { touchedEntries = 0, expiringBytes = 0, limitBytes = Number.POSITIVE_INFINITY } = memory
+  const { touchedEntries, expiringBytes, limitBytes = Number.POSITIVE_INFINITY } = memory
   return touchedEntries > 0 && expiringBytes > 0 && neededBytesOf(memory) > limitBytes
 }
 
-function neededBytesOf({ dataBytes = 0, expiringBytes = 0, turnoverBytes = 0 }: MemoryReport): number {
+function neededBytesOf({ dataBytes, expiringBytes, turnoverBytes }: MemoryReport): number {
   const roomBytes = Math.max(expiringBytes, TURNOVER_FACTOR * turnoverBytes)
   return KEPT_COPIES * expiringBytes + roomBytes + LASTING_FACTOR * Math.max(0, dataBytes - expiringBytes)
 }

@@ -9,7 +9,7 @@ const found = findingsOf('members')
 
 export function checkSlowLinks(views: readonly NodeView[]): readonly Finding[] {
   // Both ends report the same link.
-  const reports = views.flatMap(({ status }) => status.slowLinks ?? [])
+  const reports = views.flatMap(({ status }) => status.slowLinks)
   const byMember = new Map(reports.map((link) => [link.to, link]))
   return Array.from(byMember.values(), (link) =>
     found(

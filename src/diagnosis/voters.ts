@@ -46,7 +46,7 @@ export function modeIn(statuses: readonly StatusReport[]): Mode {
   return reports.some(({ isSelfNamed }) => isSelfNamed) ? 'automatic' : 'fixed'
 }
 
-function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, mode: Mode): readonly Finding[] {
+function checkOption({ name, votersWanted: wanted, voters }: StatusReport, mode: Mode): readonly Finding[] {
   if (wanted === undefined || voters.length === 0 || `${wanted.toSorted()}` === `${voters.toSorted()}`) return []
   const what = `the option voters of ${name} names ${listWords(wanted)}, but the cluster has ${listWords(voters)}`
   const set = `hearsay voters set ${wanted.join(' ')}`
@@ -92,7 +92,7 @@ function checkFixed(
   const alive = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
   const [first = ''] = voters
   // A voter that has lost its disk cannot change the list, and no longer knows whether it is automatic.
-  const isVoting = alive.has(first) && !statuses.some(({ name, isVoting }) => name === first && isVoting === false)
+  const isVoting = alive.has(first) && !statuses.some(({ name, isVoting }) => name === first && !isVoting)
   if (voters.length === 1 && isVoting && alive.size >= 3)
     return [
       found(
@@ -130,7 +130,7 @@ function checkMajority(
   mode: Mode,
 ): readonly Finding[] {
   const missing = notAlive(voters, members)
-  const learning = voters.filter((voter) => statuses.some(({ name, isVoting }) => name === voter && isVoting === false))
+  const learning = voters.filter((voter) => statuses.some(({ name, isVoting }) => name === voter && !isVoting))
   const absent = voters.filter((voter) => missing.includes(voter) || learning.includes(voter))
   if (absent.length === 0) return [found('ok', `${listWords(voters)} can decide on leases and agreed calls`)]
   const present = voters.length - absent.length
@@ -175,14 +175,14 @@ function adviceWithoutQuorum(
 
 /** A node without voters may select its own once it has forgotten the members that it cannot reach. */
 export function isForgettingRisky(statuses: readonly StatusReport[]): boolean {
-  return statuses.some(({ voters = [] }) => voters.length === 0)
+  return statuses.some(({ voters }) => voters.length === 0)
 }
 
 /**
  * The warning for an operator who creates voters on this node, unless it reaches a majority. Silent seeds count as
  * nodes, because a node that has lost its disk knows no members.
  */
-export function minorityWarning({ status: { name, silentSeeds = [] }, members }: NodeView): string | undefined {
+export function minorityWarning({ status: { name, silentSeeds }, members }: NodeView): string | undefined {
   // In a mesh, a missing link shows a partition before the failure detector does.
   const isReached = ({ self, status, linked, relay }: MemberReport): boolean =>
     self || (status === 'alive' && (linked || relay !== undefined || members.length > MESH_MAX))
@@ -195,7 +195,7 @@ export function minorityWarning({ status: { name, silentSeeds = [] }, members }:
 
 /** A node that has just started may not know the voters yet. */
 export function votersIn(statuses: readonly StatusReport[]): readonly string[] {
-  return statuses.map(({ voters = [] }) => voters).find(({ length }) => length > 0) ?? []
+  return statuses.map(({ voters }) => voters).find(({ length }) => length > 0) ?? []
 }
 
 interface HeldLease {
@@ -210,7 +210,7 @@ interface HeldLease {
 /** Finds the holder of each lease. `statuses` are those of the reachable voters, and of the holders' nodes. */
 export function heldLeases(voters: readonly string[], statuses: readonly StatusReport[]): readonly HeldLease[] {
   const majority = Math.floor(voters.length / 2) + 1
-  const votes = statuses.filter(({ name }) => voters.includes(name)).flatMap(({ leases = [] }) => leases)
+  const votes = statuses.filter(({ name }) => voters.includes(name)).flatMap(({ leases }) => leases)
   const byHolder = new Map<string, LeaseVote[]>()
   for (const vote of votes) {
     const key = JSON.stringify([vote.name, vote.holder])
@@ -221,7 +221,7 @@ export function heldLeases(voters: readonly string[], statuses: readonly StatusR
     .flatMap(([first, ...rest]) => {
       if (first === undefined) return []
       const { name, holder, number } = first
-      const own = statuses.find((status) => status.name === holder)?.leaseTokens?.find((lease) => lease.name === name)
+      const own = statuses.find((status) => status.name === holder)?.leaseTokens.find((lease) => lease.name === name)
       // Prefer the holder's token: a voter's number may have risen above it after a replacement.
       const token = own?.token ?? Math.max(number, ...rest.map((vote) => vote.number))
       return { name, holder, token, client: own?.client }

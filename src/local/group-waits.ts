@@ -42,7 +42,7 @@ export async function untilRecovered(group: NodeGroup): Promise<void> {
   await untilLinked(group)
   const isRecovering = ({ node, report }: NodeView): boolean => {
     const reachable = group.reachableFrom(node.name).map(({ name }) => name)
-    const reachesAllVoters = report?.voters?.every((name) => reachable.includes(name)) ?? true
+    const reachesAllVoters = report?.voters.every((name) => reachable.includes(name)) ?? true
     return reachesAllVoters && (report === undefined || unavailableVoters(report).length > 0)
   }
   // A script may have destroyed the quorum on purpose. Its agreed calls report that.
@@ -115,7 +115,7 @@ function contentsOfView({ node, report }: NodeView): NodeContents {
 }
 
 export function contentsOf(name: string, report: StatusReport | undefined): NodeContents {
-  const isSaving = report?.logPendingBytes !== 0 || report.isMerging === true
+  const isSaving = report?.logPendingBytes !== 0 || report.isMerging
   return { name, fingerprint: report?.fingerprint, isSaving }
 }
 
@@ -146,7 +146,7 @@ async function missingLinks(group: NodeGroup, node: LocalNode, views: readonly N
   return missing.length === 0 ? [] : [`${node.name} does not reach ${listWords(missing)}`]
 }
 
-function unavailableVoters({ voters = [], quorum }: StatusReport): readonly string[] {
+function unavailableVoters({ voters, quorum }: StatusReport): readonly string[] {
   return voters.filter((name) => quorum?.available.includes(name) !== true)
 }
 

@@ -56,7 +56,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     ['recovering', 'joining', 'running', 'read-only', 'stopped'],
     // A node that has met no member, or is catching up, is reported as joining, because it cannot replace another node
     // yet.
-    ({ state, unmetSeeds, refusal, awaitedMembers = [] }) => {
+    ({ state, unmetSeeds, refusal, awaitedMembers }) => {
       const isCatchingUp = state === 'running' && (awaitedMembers.length > 0 || refusal !== undefined)
       return unmetSeeds !== undefined || isCatchingUp ? 'joining' : state
     },
@@ -125,7 +125,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge(
     'hearsay_members_out_of_sync',
     'Members that need a reconciliation, because this node has garbage-collected entries that they had not received.',
-    ({ status }) => ifRead(status, status.outOfSync?.length),
+    ({ status }) => ifRead(status, status.outOfSync.length),
   ),
   gauge('hearsay_members', 'Members of the cluster by status, this node included.', ({ status }) =>
     status.recovery === undefined ? labelled('status', status.members) : [],
@@ -222,7 +222,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge('hearsay_watches', 'Open watches at this node.', ({ activity }) => activity.watches),
   gauge('hearsay_leases_held', 'Leases that callers of this node hold.', ({ activity }) => activity.leasesHeld),
   gauge('hearsay_voters', 'Voters of the cluster; 0 if it has none.', ({ status }) =>
-    ifRead(status, status.voters?.length),
+    ifRead(status, status.voters.length),
   ),
   gauge(
     'hearsay_voters_available',

@@ -21,7 +21,7 @@ function prefixWarnings(settings: NodeSettings): readonly string[] {
 }
 
 function dependencyWarnings(settings: NodeSettings): readonly string[] {
-  const { resp, fsync, historyPrefixes = [] } = settings
+  const { resp, fsync, historyPrefixes } = settings
   const dependencies = [
     { name: 'respPrefix', needs: 'resp', isMet: resp !== undefined },
     { name: 'respAllow', needs: 'resp', isMet: resp !== undefined },

@@ -53,7 +53,7 @@ export class LateArrivals {
     const other = isOurs(kept) ? lost : kept
     const theirs = other.value === undefined ? undefined : Uint8Array.fromBase64(other.value)
     const { writtenMs, expiresAt } = lost
-    const isLater = writtenMs > arrival.madeMs && theirs !== undefined && expiresAt !== undefined
+    const isLater = writtenMs > arrival.madeMs && theirs !== undefined
     const isMine = isOurs(kept) && !(isLater && this.#restore(arrival, theirs, expiresAt))
     this.#node.device.store.addNote(conflictOf(key, arrival, theirs, isMine ? 'mine' : 'theirs'))
   }

@@ -50,7 +50,7 @@ const OFFLINE = callRules<OfflineOptions>('offline', {
   ...uses('name', 'prefix', 'folder', 'bytesMax', 'merge', 'onConflict', 'onError'),
 })
 
-type PlainCall = keyof Mirror | 'snapshot' | 'adopt' | 'wipe'
+type PlainCall = keyof Mirror | 'adopt' | 'wipe'
 
 export const DEVICE_CALLS: CallTable<OfflineMirror, PlainCall> = callTable<OfflineMirror, PlainCall>(
   'offline.',

@@ -20,7 +20,15 @@ const MEMBER = memberReport({
 })
 const LINKED = ['n2', 'n3'].map((name) => ({ ...MEMBER, name, linked: true }))
 
-const side = { kind: 'live', origin: PEER_ORIGIN, time: 1, writtenMs: 0, size: 3, value: undefined } as const
+const side = {
+  kind: 'live',
+  origin: PEER_ORIGIN,
+  time: 1,
+  writtenMs: 0,
+  size: 3,
+  value: undefined,
+  expiresAt: null,
+} as const
 const CONFLICT: ConflictReport = {
   key: 'carts/7',
   lost: { ...side, node: 'n1', value: Buffer.from('"a"').toString('base64') },

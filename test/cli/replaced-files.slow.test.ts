@@ -48,7 +48,7 @@ describe.each([
     const seed = await startNode({ name: 'seed' })
     const node = await startNode({ seeds: [seed.url] })
     await seed.leave()
-    await eventually(() => node.status().silentSeeds?.length === 1)
+    await eventually(() => node.status().silentSeeds.length === 1)
     expect(await write(goodFile(), node)).toEqual(ends(0, /nightly is now (an )?empty/))
   })
 

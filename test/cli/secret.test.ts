@@ -11,6 +11,7 @@ import type { StatusReport } from '../../src/core/protocol/report.ts'
 import { checkCertificates, checkRejectedFiles, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { envName, flagName } from '../../src/node/setting-names.ts'
+import { statusReport } from '../support/status-report.ts'
 import { itNeeds } from '../support/system.ts'
 import { type Ended, ends, run, start, startNode, VERBS } from './command.ts'
 import { S, secretFile, T } from './secret-setup.ts'
@@ -102,7 +103,7 @@ describe('a verb', () => {
 describe('doctor', () => {
   const DAY_MS = 86_400_000
   const inspection = (name: string, status: Partial<StatusReport>): NodeInspection =>
-    ({ status: { name, ...status } }) as unknown as NodeInspection
+    ({ status: statusReport({ name, ...status }) }) as NodeInspection
   const verdicts = (...nodes: Partial<StatusReport>[]): readonly string[] =>
     [checkSecrets, checkCertificates]
       .flatMap((check) => check(nodes.map((status, at) => inspection(`n${at}`, status))))

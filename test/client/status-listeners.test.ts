@@ -1,12 +1,10 @@
 /** Each listener of `kv.onStatus` hears every later change once and in order, whatever the others do. */
 
 import { expect, it, vi } from 'vitest'
-import type { HearsayClient } from '../../src/client/client.ts'
 import { A, withTwoNodes } from '../support/virtual-client.ts'
 
 function start(options?: Parameters<typeof withTwoNodes>[0]) {
-  const { time, net, kv: client } = withTwoNodes(options)
-  const kv: HearsayClient<string> = client
+  const { time, net, kv } = withTwoNodes(options)
   const heard: string[] = []
   return { time, net, kv, heard, listen: () => kv.onStatus(({ status }) => heard.push(status)) }
 }
@@ -48,6 +46,7 @@ it('calls a listener although the option and earlier listeners fail', async () =
   const fail = () => expect.unreachable()
   const { time, kv, heard, listen } = start({ onStatus: fail })
   kv.onStatus(fail)
+  // biome-ignore lint/nursery/noMisusedPromises: the client must survive this mistake.
   kv.onStatus(async () => fail())
   listen()
   await time.advance(1_000)

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { isStray, whyCutOff } from '../../src/core/protocol/isolation.ts'
 import type { StatusReport } from '../../src/core/protocol/report.ts'
+import { statusReport } from '../support/status-report.ts'
 
 const ALONE = { alive: 1, suspect: 0, dead: 0, left: 0 }
 const silentSeeds = ['n2:7070']
@@ -21,7 +22,7 @@ it.each<[string, Partial<StatusReport>, 'stray' | 'cut off' | 'connected']>([
   ['a node that has founded a cluster beside silent seeds', { silentSeeds, formerMembers: 0 }, 'stray'],
   ['a node that waits for its seeds', { unmetSeeds: 'n2:7070 (timeout)' }, 'stray'],
 ])('judges %s', (_, facts, verdict) => {
-  const status = { members: ALONE, ...facts } as StatusReport
+  const status = statusReport({ members: ALONE, ...facts })
   expect(isStray(status)).toBe(verdict === 'stray')
   expect(whyCutOff(status) === undefined).toBe(verdict === 'connected')
 })

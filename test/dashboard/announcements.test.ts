@@ -12,6 +12,7 @@ import { diagnose } from '../../src/diagnosis/diagnosis.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { depth } from '../support/depth.ts'
 import { memberReport } from '../support/peer.ts'
+import { statusReport } from '../support/status-report.ts'
 
 type Answer = NodeInspection & { readonly name: string }
 
@@ -44,7 +45,7 @@ function cluster(sides: readonly string[][], names = NAMES, absent: Partial<Memb
           ...(awaited.includes(other) ? absent : {}),
         }),
       )
-      return { name, url: '', roundTripMs: 1, aheadMs: 0, status: status as StatusReport, members }
+      return { name, url: '', roundTripMs: 1, aheadMs: 0, status: statusReport(status), members }
     }),
   )
 }

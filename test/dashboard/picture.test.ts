@@ -8,6 +8,7 @@ import { cutOff } from '../../src/dashboard/picture/cut-line.ts'
 import { layOut } from '../../src/dashboard/picture/layout.ts'
 import { truncate } from '../../src/dashboard/picture/truncate.ts'
 import { memberReport } from '../support/peer.ts'
+import { statusReport } from '../support/status-report.ts'
 
 const placed = (...names: string[]) => names.map((name) => ({ name, zone: '' }))
 
@@ -90,7 +91,7 @@ const member = (name: string, known: Partial<MemberReport> = {}) =>
   memberReport({ name, origin: name, address: 'ws://node', linked: true, ...known })
 const answer = (name: string, members: readonly MemberReport[], status: Partial<StatusReport> = {}) => ({
   name,
-  status: { name, state: 'running', keys: 1, stalenessMs: 500, zone: '', ...status } as StatusReport,
+  status: statusReport({ name, state: 'running', keys: 1, stalenessMs: 500, zone: '', ...status }),
   members: [member(name, { self: true, linked: false }), ...members],
 })
 

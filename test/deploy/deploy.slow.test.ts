@@ -42,7 +42,7 @@ async function deploy(
   const specs = (await specsOf(engine)).toReversed()
   const started = await Promise.all(specs.map((spec) => containers.start(spec)))
   const kv = clientOf(await containers.openService())
-  await eventually(async () => (await kv.admin.status()).voters?.length === 3)
+  await eventually(async () => (await kv.admin.status()).voters.length === 3)
   return { containers, started, kv }
 }
 

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import type { MemoryReport, StatusReport } from '../../src/core/protocol/report.ts'
 import { checkMemory } from '../../src/diagnosis/memory.ts'
+import { statusReport } from '../support/status-report.ts'
 
 const MIB = 2 ** 20
 const HALF_FULL: MemoryReport = {
@@ -15,10 +16,14 @@ const HALF_FULL: MemoryReport = {
   backlogBytes: 0,
   backlogBudgetBytes: 25 * MIB,
   evictPrefixes: [],
+  dataBytes: 50 * MIB,
+  expiringBytes: 0,
+  turnoverBytes: 0,
+  touchedEntries: 0,
 }
 
 function node(name: string, memory: Partial<MemoryReport> = {}, more: Partial<StatusReport> = {}): StatusReport {
-  return { name, memory: { ...HALF_FULL, ...memory }, counters: {}, tombstonesAwait: [], ...more } as StatusReport
+  return statusReport({ name, memory: { ...HALF_FULL, ...memory }, counters: {}, tombstonesAwait: [], ...more })
 }
 
 function findings(...statuses: StatusReport[]): string[] {

@@ -7,7 +7,13 @@ import { checkRenewals } from '../../src/diagnosis/renewals.ts'
 
 const MIB = 2 ** 20
 const MEMBERS = [{ name: 'a' }, { name: 'b' }] as MemberReport[]
-const SESSIONS = { limitBytes: 100 * MIB, dataBytes: 72 * MIB, expiringBytes: 72 * MIB, touchedEntries: 500 }
+const SESSIONS = {
+  limitBytes: 100 * MIB,
+  dataBytes: 72 * MIB,
+  expiringBytes: 72 * MIB,
+  turnoverBytes: 0,
+  touchedEntries: 500,
+}
 
 function node(name: string, memory: Partial<MemoryReport> | undefined, counters = {}): NodeView {
   return { status: { name, memory, counters } as StatusReport, members: MEMBERS }

@@ -62,7 +62,7 @@ it('keeps successive lost updates apart', () => {
 
 it('records updates lost since the start, but not those found in the log', () => {
   const { clock, events } = journal()
-  const node = { conflicts: 3, recovery: {} as object | undefined }
+  const node = { leases: [], conflicts: 3, recovery: {} as object | undefined }
   const noDurations = new DurationHistogram().read()
   const activity = { writes: noDurations, logSyncs: noDurations } as ActivityReport
   const found = [5, 4, 3, 2, 1].map((time) => ({ lost: { time, origin: 'a' } }) as ConflictReport)

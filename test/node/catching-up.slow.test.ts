@@ -22,7 +22,7 @@ it('a node is not ready until it has compared with every member, and says so mea
   expect((await run(['doctor', '--url', node.url])).stdout).toContain('new is not ready')
 
   await admin.fault([])
-  await eventually(() => node.status().awaitedMembers?.length === 0)
+  await eventually(() => node.status().awaitedMembers.length === 0)
   expect(await probe()).toBe(200)
   expect(await backup()).toBe('')
 })

@@ -194,7 +194,7 @@ describe('a single automatic voter that restarts', () => {
     await stage.time.advance(4_000)
     const { host } = stage.host('a', disk.mount(), seeds, KNOWN_ADDRESS)
     await stage.time.advance(ms)
-    return host.status().isVoting === true
+    return host.status().isVoting
   }
 
   it('votes immediately without seeds and members', async () => {

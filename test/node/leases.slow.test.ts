@@ -148,7 +148,7 @@ describeTogether('a lease', () => {
       const { token } = lease
       await (round % 2 === 0 ? a.replaceVoter('c', 'd') : a.replaceVoter('d', 'c'))
       // The new voter has a greater number, and the holder renews the lease with it.
-      await eventually(() => !lease.isHeld || b.status().leases?.some(({ number }) => number > token))
+      await eventually(() => !lease.isHeld || b.status().leases.some(({ number }) => number > token))
       const holder = await holderAt(a)
       const { leaseTokens } = b.status()
       if (!lease.isHeld) continue

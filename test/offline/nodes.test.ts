@@ -174,7 +174,7 @@ it('a device polls less often while a member is absent', async () => {
 it('an overwritten later value is restored with its expiry, and one that the user had seen is not a conflict', async () => {
   const mine = { time: hlcFromUnixMs(3_000_000_000_000), origin: ORIGIN }
   const base = { time: mine.time - 1, origin: OTHER }
-  const side = { kind: 'live', node: 'n', size: 1 } as const
+  const side = { kind: 'live', node: 'n', size: 1, expiresAt: null } as const
   const report = (lost: Pick<ConflictSide, 'time' | 'origin' | 'expiresAt'>): ConflictReport => ({
     key: 'k',
     lost: { ...side, value: btoa('1'), writtenMs: 20, ...lost },
@@ -187,7 +187,6 @@ it('an overwritten later value is restored with its expiry, and one that the use
   for (const lost of [
     { ...theirs, expiresAt: 99 },
     { ...theirs, expiresAt: null },
-    theirs,
     { ...base, expiresAt: null },
   ]) {
     const notes = new Map<NoteId, Note>([
@@ -212,6 +211,5 @@ it('an overwritten later value is restored with its expiry, and one that the use
   expect(heard).toEqual([
     ['theirs', 99],
     ['theirs', null],
-    ['mine', undefined],
   ])
 })

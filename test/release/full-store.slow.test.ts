@@ -29,7 +29,7 @@ it('an absent node of the latest release catches up after the others have collec
   await present.delete('deleted')
   await present.put('expired', 1, { ttl: 1 })
   await fill(present)
-  await eventually(async () => (await admin.status()).outOfSync?.includes('old'))
+  await eventually(async () => (await admin.status()).outOfSync.includes('old'))
   const after = await released().createNode(options)
   atEnd(() => after.close())
   await eventually(async () => (await after.count()) === (await present.count()))

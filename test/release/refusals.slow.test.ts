@@ -45,7 +45,7 @@ describe.each(RECOGNIZED_BY_PEERS)('a node whose seed has $name', (release) => {
     await using old = await released().createNode({ ...QUIET, name: 'old' })
     await old.put('k', 'v')
     const node = await startNode({ seeds: [old.url], joinTimeoutMs: 200 })
-    const failure = await eventually(() => node.status().seedFailures?.[0])
+    const failure = await eventually(() => node.status().seedFailures[0])
     expect(failure?.reason).toContain('older than 0.9.0')
     expect(await node.get('k')).toBeUndefined()
   })

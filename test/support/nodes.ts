@@ -5,7 +5,7 @@ import { Server as HttpServer } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import { expect, vi } from 'vitest'
 import { until as untilWithin } from '../../scripts/support/until.ts'
-import type { ConnectOptions, HearsayClient } from '../../src/client/client.ts'
+import type { Client, ConnectOptions } from '../../src/client/client.ts'
 import { connect } from '../../src/client/connect.ts'
 import {
   type LocalCluster,
@@ -66,7 +66,7 @@ export async function startRedisNode(options: NodeOptions = {}): Promise<Hearsay
   return (await startNode({ resp: '127.0.0.1:0', ...options })) as HearsayNode & { readonly redisUrl: string }
 }
 
-export function startClient<V = unknown>(urls: string | string[], options?: ConnectOptions<V>): HearsayClient<V> {
+export function startClient<V = unknown>(urls: string | string[], options?: ConnectOptions<V>): Client<V> {
   const client = connect(urls, options)
   atEnd(() => client.close())
   return client

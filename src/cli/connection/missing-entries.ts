@@ -26,7 +26,7 @@ export async function servingStatus(
 
 /** Why the node may lack the writes of other members. */
 export function whyStuck(status: StatusReport): string | undefined {
-  const { behindMembers = [], memory } = status
+  const { behindMembers, memory } = status
   const cutOff = whyCutOff(status)
   if (cutOff !== undefined) return cutOff
   if (behindMembers.length > 0) return `is behind ${namesOrCount(behindMembers)}`

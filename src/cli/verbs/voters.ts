@@ -68,7 +68,7 @@ export const voters: Verb = defineVerb({
 async function warnOfMinority({ admin }: Pick<Client<unknown>, 'admin'>, isAgain: boolean, io: VerbIo): Promise<void> {
   const members = await admin.members()
   const status = await admin.status()
-  const createsVoters = isAgain || (status.voters ?? []).length === 0
+  const createsVoters = isAgain || status.voters.length === 0
   const warning = createsVoters ? minorityWarning({ status, members }) : undefined
   if (warning !== undefined) io.warn(warning)
 }
@@ -92,8 +92,7 @@ async function show(
   const holders = new Set(heldLeases(names, answers).map(({ holder }) => holder))
   const others = members.filter(({ name }) => holders.has(name) && !names.includes(name))
   const leases = heldLeases(names, [...answers, ...(await statusesOf(others, args, io))])
-  const isLearning = (name: string): boolean =>
-    answers.some((answer) => answer.name === name && answer.isVoting === false)
+  const isLearning = (name: string): boolean => answers.some((answer) => answer.name === name && !answer.isVoting)
   const lines = all.map(
     ({ name, status }) => `${plain(name)}  ${status}${isLearning(name) ? ', but does not vote yet' : ''}`,
   )
@@ -101,7 +100,7 @@ async function show(
     const who = client === undefined || isLoopback(client) ? holder : `${client} through ${holder}`
     lines.push(`${plain(name)}  held by ${plain(who)} with token ${token}`)
   }
-  if (answers.some((answer) => answer.leases?.length === VOTES_MAX))
+  if (answers.some((answer) => answer.leases.length === VOTES_MAX))
     lines.push(`There may be more: each voter names ${VOTES_MAX} leases.`)
   const json = all.map(({ name, status }) => ({ name, status }))
   await io.result(json, ...lines)

@@ -85,5 +85,5 @@ export interface Elections<V = unknown> {
    * Reports who holds the lease, now and after each change, with a delay of about a second. Use it only for display,
    * since the lease may already have another holder.
    */
-  watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): AsyncIterable<LeaseHolder>
+  watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): AsyncIterableIterator<LeaseHolder>
 }

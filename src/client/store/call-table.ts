@@ -20,6 +20,7 @@ import {
 import type {
   BatchAdd,
   BatchDelete,
+  BatchOperation,
   BatchPut,
   BatchTouch,
   BoundaryWatchOptions,
@@ -240,7 +241,7 @@ function hasTtl(operation: { readonly ttl?: unknown } | undefined): boolean {
   return operation?.ttl !== undefined
 }
 
-export const OPERATIONS: Readonly<Record<(BatchPut | BatchDelete | BatchTouch | BatchAdd)['type'], CallRules>> = {
+export const OPERATIONS: Readonly<Record<BatchOperation['type'], CallRules>> = {
   put: callRules<BatchPut>('a put in a batch', {
     ...OPERATION,
     ...uses('value', 'ttl'),

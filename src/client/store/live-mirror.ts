@@ -16,7 +16,7 @@ import { inCallerContext } from '../calls/caller-context.ts'
 import { warnOnce } from '../calls/warnings.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
-import type { MirrorOptions, SnapshotMirror } from './store.ts'
+import type { Mirror, MirrorOptions } from './store.ts'
 import { isCursor } from './watch-stream.ts'
 
 /** Default of `bytesMax`. */
@@ -39,7 +39,7 @@ export interface MirrorOwner {
   pushAhead(key: string | undefined): void
 }
 
-export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, WatchSink {
+export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSink {
   readonly ready: Promise<this>
   declare readonly closed: Promise<HearsayError>
   declare readonly ageMs: number

@@ -9,6 +9,7 @@ import { HearsayError } from '../../core/errors.ts'
 import type { LiveEntry } from '../../core/model/entry.ts'
 import type { Clock } from '../../core/ports.ts'
 import type { BeginTrace } from '../calls/call-tracing.ts'
+import type { DisposableIterator } from '../calls/disposable-iterator.ts'
 import type { PageReader } from './byte-store.ts'
 import { type ScanPage, ScanPages } from './scan-pages.ts'
 import type { Scan } from './store.ts'
@@ -49,10 +50,16 @@ export function scanRange<T>(source: ScanSource<T>): Scan<T> {
     }
     return all
   }
-  return Object.assign(iterator, { toArray }) as Scan<T>
+  const scan: Scan<T> = Object.assign(iterator, {
+    toArray,
+    [Symbol.asyncIterator]: () => scan,
+    // In a browser that has this symbol only from a polyfill, generators lack the method.
+    [Symbol.asyncDispose]: async () => void (await iterator.return()),
+  })
+  return scan
 }
 
-async function* iterate<T>(source: ScanSource<T>, reading: Reading<T>): AsyncIterableIterator<T> {
+async function* iterate<T>(source: ScanSource<T>, reading: Reading<T>): DisposableIterator<T> {
   let left = source.limit
   let isBegun = false
   let pages = source.open()

@@ -129,5 +129,5 @@ export interface BatchAdd extends Pick<DeleteOptions, 'ifVersion'> {
   readonly ttl?: number | undefined
 }
 
-/** A put or a delete in a `batch`, which also accepts `BatchTouch` and `BatchAdd`. */
-export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete
+/** An operation of a `batch`. */
+export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete | BatchTouch | BatchAdd

@@ -20,7 +20,7 @@ export function whyCutOff(status: StatusReport): string | undefined {
   return suspect + dead >= alive ? 'does not reach a majority of its members' : undefined
 }
 
-function isAloneDespiteSeeds({ members, silentSeeds = [] }: StatusReport): boolean {
+function isAloneDespiteSeeds({ members, silentSeeds }: StatusReport): boolean {
   const { alive, suspect, dead, left } = members
   return alive + suspect + dead + left === 1 && silentSeeds.length > 0
 }

@@ -86,7 +86,7 @@ export class NodeHistory {
     this.#journal.note('warn', { lost }, 'A key was written concurrently, and the later write won', versions)
   }
 
-  #noteLeases({ leases = [] }: StatusReport): void {
+  #noteLeases({ leases }: StatusReport): void {
     const holders = new Map(leases.map(({ name, holder }) => [name, holder]))
     for (const [lease, holder] of holders) {
       const previous = this.#holders.get(lease)

@@ -1,7 +1,6 @@
 /** A plain mirror meets the contract of React's `useSyncExternalStore`. */
 
 import { describe, expect, it } from 'vitest'
-import type { HearsayMirror } from '../../../src/client/store/store.ts'
 import { startNode } from '../../support/nodes.ts'
 
 it('reports the age of a mirror through a proxy, as in the reactive state of Vue', async () => {
@@ -13,7 +12,7 @@ it('reports the age of a mirror through a proxy, as in the reactive state of Vue
 describe('the snapshot of a mirror', () => {
   it('stays the same object until a value changes, and is never modified', async () => {
     const node = await startNode()
-    const { snapshot }: HearsayMirror = await node.mirror('flags/').ready
+    const { snapshot } = await node.mirror('flags/').ready
     const first = snapshot()
     await node.put('other', 1)
     expect(snapshot()).toBe(first)
@@ -25,7 +24,7 @@ describe('the snapshot of a mirror', () => {
   it('shows a change to a listener that was added without the mirror as `this`', async () => {
     const node = await startNode()
     await node.put('flags/beta', true)
-    const { subscribe, snapshot }: HearsayMirror = await node.mirror('flags/').ready
+    const { subscribe, snapshot } = await node.mirror('flags/').ready
     expect(snapshot().size).toBe(1)
     const heard = new Promise((resolve) => subscribe(() => resolve(snapshot())))
     await node.delete('flags/beta')

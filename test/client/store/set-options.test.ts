@@ -58,6 +58,7 @@ describe.each(['add', 'delete'] as const)('set.%s', (call) => {
   })
 
   it('refuses options before a member', async () => {
+    // @ts-expect-error: the options come last
     await expect((await startSet())[call]({ ack: 1 }, 'b')).rejects.toMatchObject({ code: 'ERR_INVALID_ARGUMENT' })
   })
 })

@@ -18,13 +18,13 @@ it('measures the values with an expiry as the limit counts them', () => {
   const node = withSessions()
   const { usedBytes } = node.replica.memory.report
   node.writeAll([put('lasting', 30_000)])
-  expect((node.replica.memory.report.expiringBytes ?? 0) / usedBytes).toBeCloseTo(1, 1)
+  expect(node.replica.memory.report.expiringBytes / usedBytes).toBeCloseTo(1, 1)
 })
 
 it('estimates the garbage of `backlogKeepMs` from the lifetimes', () => {
   const node = ReplicaBench.ready('a', { replica: { backlogKeepMs: 30_000 } })
   node.writeAll([put('session', 500, 10_000)])
-  const { expiringBytes = 0, turnoverBytes } = node.replica.memory.report
+  const { expiringBytes, turnoverBytes } = node.replica.memory.report
   expect(turnoverBytes).toBe(3 * expiringBytes)
 })
 

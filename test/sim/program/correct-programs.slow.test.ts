@@ -1,7 +1,7 @@
 /** The checkers accept programs that do nothing wrong, whatever they do to the cluster and however they end. */
 
 import { expect, it } from 'vitest'
-import { addNode, killNode, type SimulatedCluster, type SimulateOptions, type Site } from '../../../sim/index.ts'
+import { addNode, type Cluster, killNode, type SimulateOptions, type Site } from '../../../sim/index.ts'
 import { holds } from './simulate-setup.ts'
 
 function shops(line: Partial<Site>): Site[] {
@@ -9,7 +9,7 @@ function shops(line: Partial<Site>): Site[] {
 }
 
 /** A program that causes this fault in a settled cluster, and leaves it for a while. */
-function lasting(fault: (cluster: SimulatedCluster) => unknown): (cluster: SimulatedCluster) => Promise<void> {
+function lasting(fault: (cluster: Cluster) => unknown): (cluster: Cluster) => Promise<void> {
   return async (cluster) => {
     await cluster.sleep(15_000)
     await fault(cluster)
@@ -17,12 +17,12 @@ function lasting(fault: (cluster: SimulatedCluster) => unknown): (cluster: Simul
   }
 }
 
-async function putLargeValue(cluster: SimulatedCluster): Promise<void> {
+async function putLargeValue(cluster: Cluster): Promise<void> {
   await cluster.sleep(5_000)
   await cluster.connect('n1').put('k', 'v'.repeat(300_000))
 }
 
-const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
+const PROGRAMS: Record<string, SimulateOptions> = {
   'crashes the only hub': { sites: shops({ delayMs: 40 }), workload: lasting((cluster) => cluster.crash('n1')) },
   'removes the only hub, and adds a node without seeds': {
     sites: shops({}),

@@ -3,8 +3,8 @@
 import assert from 'node:assert'
 import { beforeAll, describe, expect, it } from 'vitest'
 import {
+  type Cluster,
   type Fault,
-  type SimulatedCluster,
   type SimulateOptions,
   type SimulateResult,
   shrinkFaults,
@@ -15,10 +15,10 @@ import { warningsOf } from '../../support/warnings.ts'
 import { recordingIn } from '../report/sample-recording.ts'
 import { holds } from './simulate-setup.ts'
 
-type Options = SimulateOptions<SimulatedCluster>
+type Options = SimulateOptions
 
 function ticketOffice(seed: number, agree: boolean): Options {
-  async function workload(cluster: SimulatedCluster): Promise<void> {
+  async function workload(cluster: Cluster): Promise<void> {
     const book = (office: string): Promise<boolean> =>
       cluster
         .connect(office)
@@ -57,7 +57,7 @@ describe('a check followed by a write', () => {
   })
 
   it('is repeated by the list of its faults', async () => {
-    const again = await simulate({ ...options, aimFaults: false, faults: failed.faults ?? [] })
+    const again = await simulate({ ...options, aimFaults: false, faults: failed.faults })
     expect(again.traceHash).toBe(failed.traceHash)
   })
 
@@ -96,17 +96,17 @@ it.each([true, false])('keeps a client with its node in a listed partition, with
 })
 
 describe('the warnings of a run', () => {
-  async function write(cluster: SimulatedCluster): Promise<void> {
+  async function write(cluster: Cluster): Promise<void> {
     await cluster.connect('n1').put('k', 1)
     await cluster.sleep(1_000)
   }
 
-  async function story(cluster: SimulatedCluster): Promise<void> {
+  async function story(cluster: Cluster): Promise<void> {
     await cluster.partition(['n1', 'n2'], ['n3'])
     await write(cluster)
   }
 
-  async function longStory(cluster: SimulatedCluster): Promise<void> {
+  async function longStory(cluster: Cluster): Promise<void> {
     await cluster.partition(['n1', 'n2'], ['n3'])
     await cluster.sleep(600_000)
   }
@@ -164,7 +164,7 @@ describe('the warnings of a run', () => {
   })
 
   it('are none for a call that has timed out, or a sleep that has lost a race, while a fault lasts', async () => {
-    async function workload(cluster: SimulatedCluster): Promise<void> {
+    async function workload(cluster: Cluster): Promise<void> {
       const kv = cluster.connect('n1', { discover: false })
       await Promise.race([kv.put('a', 1), cluster.sleep(120_000)])
       await cluster.pause('n1')
@@ -174,7 +174,7 @@ describe('the warnings of a run', () => {
   })
 
   it('include a partition with all nodes in one group', async () => {
-    const workload = async (cluster: SimulatedCluster): Promise<void> => void cluster.partition(cluster.nodes)
+    const workload = async (cluster: Cluster): Promise<void> => void cluster.partition(cluster.nodes)
     expect(await warningsOf(() => simulate({ seconds: 0, workload }))).toEqual([
       expect.stringContaining('cuts no link'),
     ])
@@ -227,7 +227,7 @@ describe('the report of a program that fails after converged', () => {
 
 it('runs a program to its assertion, although a fault has noticed something that is no guarantee', async () => {
   const twin = { kind: 'twin', node: 'n1', atMs: 8_000, forMs: 15_000, isClone: false, isTogether: false } as const
-  async function workload(cluster: SimulatedCluster): Promise<void> {
+  async function workload(cluster: Cluster): Promise<void> {
     await cluster.sleep(6_000)
     await cluster.partition(['n1'], ['n2', 'n3'])
     await cluster.sleep(20_000)

@@ -3,13 +3,13 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { Bounds } from '../../../sim/checkers/traffic/bounds.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
-import { addNode, type SimulatedCluster, type SimulateOptions, simulate, stopNode } from '../../../sim/index.ts'
+import { addNode, type Cluster, type SimulateOptions, simulate, stopNode } from '../../../sim/index.ts'
 import { simulateQuietly, simulateStrictly } from '../../../sim/program/simulate.ts'
 import { Effects } from '../../../src/core/state/effects.ts'
 import { depth } from '../../support/depth.ts'
 import { randomProgram } from './random-programs.ts'
 
-type Options = SimulateOptions<SimulatedCluster>
+type Options = SimulateOptions
 
 const agree = true
 const SHORT = { seconds: 0, likeLocal: true }
@@ -20,13 +20,13 @@ it.each(Array.from({ length: depth(12, 300) }, (_, at) => at + 1))('accepts the 
   expect((await simulateQuietly(randomProgram(seed))).violation?.message).toBeUndefined()
 })
 
-async function updateFixture(cluster: SimulatedCluster): Promise<void> {
+async function updateFixture(cluster: Cluster): Promise<void> {
   const kv = cluster.connect<number>('n1')
   await kv.put('stock', 5, { ack: 'all' })
   expect(await kv.update('stock', (left = 0) => left - 1)).toBe(4)
 }
 
-async function saveFallingNumbers(cluster: SimulatedCluster): Promise<void> {
+async function saveFallingNumbers(cluster: Cluster): Promise<void> {
   const lease = await cluster.connect('n1').acquire('jobs')
   for (const left of [3, 3, 2]) await lease.save(left)
   await lease.release()
@@ -110,7 +110,7 @@ it("notes an invariant that is no guarantee in the trace, but fails hearsay's ow
 })
 
 it('accepts a program that removes its only node while that refuses the successor', async () => {
-  async function workload(cluster: SimulatedCluster): Promise<void> {
+  async function workload(cluster: Cluster): Promise<void> {
     await cluster.sleep(1_000)
     addNode(cluster)
     await cluster.sleep(2_000)
@@ -122,7 +122,7 @@ it('accepts a program that removes its only node while that refuses the successo
 })
 
 it('warns about a plain write after agreed calls, but not about a fixture', async () => {
-  async function workload(cluster: SimulatedCluster): Promise<void> {
+  async function workload(cluster: Cluster): Promise<void> {
     await updateFixture(cluster)
     await cluster.connect('n2').batch([
       { type: 'put', key: 'log', value: 'emptied' },

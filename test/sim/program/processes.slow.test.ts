@@ -2,7 +2,7 @@
 
 import assert from 'node:assert'
 import { describe, expect, it } from 'vitest'
-import { runProcess, type SimulatedCluster, type SimulatedProcess, shrinkFaults } from '../../../sim/index.ts'
+import { type Cluster, runProcess, type SimulatedProcess, shrinkFaults } from '../../../sim/index.ts'
 import { simulateQuietly, simulateStrictly } from '../../../sim/program/simulate.ts'
 import type { Client, Lease } from '../../../src/client/index.ts'
 import { depth } from '../../support/depth.ts'
@@ -89,7 +89,7 @@ async function wokenBy(outage: 'crash' | 'pause'): Promise<{ during: string[]; a
       await cluster.sleep(2_000)
     },
   })
-  expect(warnings?.join()).not.toContain('has continued')
+  expect(warnings.join()).not.toContain('has continued')
   return { during, after: woken.toSorted() }
 }
 
@@ -279,7 +279,7 @@ it('does not wake the loops that main has left behind, whose next call would fai
 
 describe('the faults of processes', () => {
   /** Counts its runs in the store, and once more in the outside world. */
-  const counting = (seen: Set<string>) => async (cluster: SimulatedCluster) => {
+  const counting = (seen: Set<string>) => async (cluster: Cluster) => {
     const steps = { made: 0, answered: 0 }
     await runProcess(cluster, 'worker', async ({ connect }) => {
       const kv = connect('n1')
@@ -300,7 +300,7 @@ describe('the faults of processes', () => {
     expect([...seen].toSorted()).toEqual(['after the effect', 'before the effect'])
   })
 
-  const exporting = (isFenced: boolean) => async (cluster: SimulatedCluster) => {
+  const exporting = (isFenced: boolean) => async (cluster: Cluster) => {
     const tokens: number[] = []
     const work = (node: string) => (own: SimulatedProcess) =>
       own.connect(node).lead('export', async (lease) => {
@@ -327,7 +327,7 @@ describe('the faults of processes', () => {
   })
 
   it.each([false, true])('are part of all faults, and repeat from their list; aimed: %s', async (aimFaults) => {
-    const workload = (cluster: SimulatedCluster) => runProcess(cluster, 'idle', ({ sleep }) => sleep(8_000))
+    const workload = (cluster: Cluster) => runProcess(cluster, 'idle', ({ sleep }) => sleep(8_000))
     const kinds = new Set<string>()
     for (const seed of seeds(10)) {
       const first = await simulateQuietly({ seed, seconds: 10, faults: aimFaults ? 'all' : KINDS, aimFaults, workload })
@@ -340,7 +340,7 @@ describe('the faults of processes', () => {
   })
 
   it('are warned of if they are named but the program has no such process', async () => {
-    const workload = async (cluster: SimulatedCluster) => void (await cluster.connect().get('k'))
+    const workload = async (cluster: Cluster) => void (await cluster.connect().get('k'))
     const warningsOf = async (faults: never) => (await simulateQuietly({ seconds: 1, faults, workload })).warnings
     expect(await warningsOf(['processCrash'] as never)).toEqual([expect.stringContaining('needs a process')])
     const listed = [{ kind: 'processPause', atMs: 900, forMs: 10, process: 'wroker' }]

@@ -3,7 +3,7 @@
  * the program or the plan causes faults. They assert nothing and expect any call to fail, so only a checker can fail one.
  */
 
-import type { SimulatedCluster, SimulatedProcess, SimulateOptions } from '../../../sim/index.ts'
+import type { Cluster, SimulatedProcess, SimulateOptions } from '../../../sim/index.ts'
 import { addNode, runProcess, stopNode } from '../../../sim/index.ts'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { bytes, type Client, HearsayError, string } from '../../../src/client/index.ts'
@@ -15,7 +15,7 @@ const LEASES = ['scheduler', 'jobs']
 const KINDS = ['partition', 'crash', 'pause', 'powerLoss', 'clientReset', 'rollingRestart', 'emptyDisk', 'skew', 'loss']
 
 interface Caller {
-  readonly cluster: SimulatedCluster
+  readonly cluster: Cluster
   readonly kv: Client
   readonly key: string
   readonly value: unknown
@@ -167,7 +167,7 @@ const FAULTS: readonly Call[] = [
 ]
 
 /** With `hasProcesses`, each client belongs to a process, which faults also strike. */
-export function randomProgram(seed: number, hasProcesses = false): SimulateOptions<SimulatedCluster> {
+export function randomProgram(seed: number, hasProcesses = false): SimulateOptions {
   const rng = seededRng(seed)
   const pick = <T>(items: readonly T[], random: () => number = rng): T =>
     items[Math.floor(random() * items.length)] as T
@@ -184,11 +184,7 @@ export function randomProgram(seed: number, hasProcesses = false): SimulateOptio
     { faults: [pick(KINDS), pick(KINDS), ...processKinds], aimFaults: true },
   ])
 
-  async function work(
-    cluster: SimulatedCluster,
-    count: number,
-    callGroups: readonly (readonly Call[])[],
-  ): Promise<void> {
+  async function work(cluster: Cluster, count: number, callGroups: readonly (readonly Call[])[]): Promise<void> {
     const anyOf = <T>(items: readonly T[]): T => pick(items, cluster.random)
     const kv = cluster.connect(anyOf(cluster.nodes), { discover: anyOf([true, false]), timeout: 3_000 })
     for (let made = 0; made < count; made++) {
@@ -221,6 +217,6 @@ export function randomProgram(seed: number, hasProcesses = false): SimulateOptio
 }
 
 /** The cluster with the clients and sleeps of a process. */
-function within(cluster: SimulatedCluster, own: SimulatedProcess): SimulatedCluster {
+function within(cluster: Cluster, own: SimulatedProcess): Cluster {
   return new Proxy(cluster, { get: (_, name) => Reflect.get(own, name) ?? Reflect.get(cluster, name) })
 }

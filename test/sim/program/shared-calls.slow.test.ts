@@ -1,23 +1,16 @@
 /** The calls that simulated clusters share with local ones, and how a program learns of its mistakes. */
 
 import { expect, expectTypeOf, it } from 'vitest'
-import {
-  type Cluster,
-  type SimulatedCluster,
-  type SimulateOptions,
-  simulate,
-  type TestCluster,
-} from '../../../sim/index.ts'
+import { type Cluster, type SimulateOptions, simulate, type TestCluster } from '../../../sim/index.ts'
 import { warningsOf } from '../../support/warnings.ts'
 import { holds } from './simulate-setup.ts'
 
-async function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {
+async function onTwoNodes(workload: (cluster: Cluster) => Promise<void>): Promise<void> {
   await holds({ nodes: 2, seconds: 0, likeLocal: true, workload })
 }
 
-it('offers a TestCluster, and requires nothing new of a Cluster', () => {
-  expectTypeOf<SimulatedCluster>().toExtend<TestCluster>()
-  expectTypeOf<Cluster>().not.toHaveProperty('stop')
+it('offers a TestCluster', () => {
+  expectTypeOf<Cluster>().toExtend<TestCluster>()
   expectTypeOf<SimulateOptions['workload']>().parameter(0).toEqualTypeOf<Cluster>()
 })
 
@@ -142,7 +135,7 @@ it.each([
   ['crash', 'start', []],
   ['crash', 'stop', []],
 ] as const)('after %s, the warnings of %s are %j', async (first, second, expected) => {
-  const workload = async (cluster: SimulatedCluster): Promise<void> => {
+  const workload = async (cluster: Cluster): Promise<void> => {
     await cluster[first]('n1')
     await cluster[second]('n1')
   }
@@ -154,6 +147,6 @@ it.each([
   [[['n1', 'n2']], 0],
   [[['n1'], ['n2'], ['n3']], 0],
 ])('a partition of three nodes into %j has %i warnings', async (groups, count) => {
-  const workload = async (cluster: SimulatedCluster): Promise<void> => void cluster.partition(...groups)
+  const workload = async (cluster: Cluster): Promise<void> => void cluster.partition(...groups)
   expect(await warningsOf(() => holds({ nodes: 3, seconds: 0, workload }))).toHaveLength(count)
 })

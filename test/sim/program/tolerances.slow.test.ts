@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FailureDetection } from '../../../sim/checkers/members/failure-detection.ts'
 import { AgreedHistory } from '../../../sim/checkers/values/agreed-history.ts'
-import { killNode, type SimulatedCluster } from '../../../sim/index.ts'
+import { type Cluster, killNode } from '../../../sim/index.ts'
 import { Network } from '../../../sim/network/network.ts'
 import { WipedVoters } from '../../../sim/oracle/wiped-voters.ts'
 import { simulateStrictly } from '../../../sim/program/simulate.ts'
@@ -53,7 +53,7 @@ function dropMessages(kinds: readonly string[]): void {
 }
 
 describe('after the only hub was removed', () => {
-  async function brokenBy(fault: (cluster: SimulatedCluster) => Promise<unknown>): Promise<string | undefined> {
+  async function brokenBy(fault: (cluster: Cluster) => Promise<unknown>): Promise<string | undefined> {
     const { violation } = await simulateStrictly({
       seconds: 0,
       likeLocal: true,

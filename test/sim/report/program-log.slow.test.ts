@@ -3,7 +3,7 @@
 import { inflateRawSync } from 'node:zlib'
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Recording } from '../../../sim/history/recording.ts'
-import { killNode, runProcess, type SimulatedCluster, type SimulateResult } from '../../../sim/index.ts'
+import { type Cluster, killNode, runProcess, type SimulateResult } from '../../../sim/index.ts'
 import { simulateQuietly } from '../../../sim/program/simulate.ts'
 import { answersOf } from '../../../sim/report/page/board/answers.ts'
 import { Board } from '../../../sim/report/page/board/board.ts'
@@ -15,7 +15,7 @@ function recordingOf(result: SimulateResult): Recording {
   return JSON.parse(inflateRawSync(Buffer.from(packed, 'base64')).toString())
 }
 
-const run = (workload: (cluster: SimulatedCluster) => Promise<void>, more = {}) =>
+const run = (workload: (cluster: Cluster) => Promise<void>, more = {}) =>
   simulateQuietly({ likeLocal: true, seconds: 10, workload, ...more })
 
 it('records values that cannot be read, and leaves it to the client to refuse them', async () => {
@@ -157,22 +157,22 @@ describe('a leader that is paused', () => {
 })
 
 describe('the headline of losses', () => {
-  const cutOffWrite = (then: (cluster: SimulatedCluster) => unknown) => async (cluster: SimulatedCluster) => {
+  const cutOffWrite = (then: (cluster: Cluster) => unknown) => async (cluster: Cluster) => {
     await cluster.partition(['n1', 'n2'], ['n3'])
     await cluster.connect('n3', { discover: false }).put('k', 1)
     await then(cluster)
   }
-  const restart = async (cluster: SimulatedCluster) => {
+  const restart = async (cluster: Cluster) => {
     await cluster.crash('n3')
     await cluster.start('n3')
   }
-  const fail = (cluster: SimulatedCluster) => {
+  const fail = (cluster: Cluster) => {
     cluster.crash('n3')
     throw new Error('ends while the only copy is down')
   }
   const emptied = { faults: [{ kind: 'emptyDisk', atMs: 3_000, forMs: 500, node: 'n3' }] }
 
-  it.each<[string, string, (cluster: SimulatedCluster) => unknown, object?]>([
+  it.each<[string, string, (cluster: Cluster) => unknown, object?]>([
     ['1 acknowledged write vanished', 'a lost disk', (cluster) => cluster.sleep(5_000), emptied],
     ['1 acknowledged write vanished', 'a removed node', (cluster) => killNode(cluster, 'n3')],
     ['1 acknowledged write vanished', 'a restart without a disk', restart, { isDiskless: true }],
