@@ -79,8 +79,8 @@ describeTogether('the package', () => {
     expect(missingInPackage([...toCopy, 'dist/browser/hearsay.js', 'dist/browser/msgpack.js'])).toEqual([])
   })
 
-  it.each([COMMAND, 'dist/src/cli/main.js'])('serves a node and its dashboard through %s', async (command) => {
-    const { stdout } = spawnProgram(process.execPath, [command, 'serve', '--listen', '127.0.0.1:0'], { cwd: packed })
+  it('serves a node and its dashboard', async () => {
+    const { stdout } = spawnProgram(process.execPath, [COMMAND, 'serve', '--listen', '127.0.0.1:0'], { cwd: packed })
     const url = (await urlOf(stdout)).replace('ws:', 'http:')
     const page = await fetch(url, { headers: { accept: 'text/html' } })
     expect(await page.text()).toContain('<script type="module">')

@@ -11,7 +11,6 @@ import { join, posix } from 'node:path'
 const ALWAYS_PACKED = [
   'dist/browser',
   'dist/sim/report/page-script.js',
-  'dist/src/cli/main.js',
   'dist/src/commit.json',
   'dist/src/commonjs',
   'dist/src/dashboard/*.html',

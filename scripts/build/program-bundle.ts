@@ -6,21 +6,29 @@
  * whole file as UTF-16.
  */
 
-import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, unlinkSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 import { patch, substitute } from './patches.ts'
 
-const YARGS_FALLBACK = 'mainFilename || process.cwd()'
 const SIMULATOR_PATH = '`../../../sim/'
 const WITH_SIDE_EFFECTS = ['scripts/node-version/check.js', 'src/cli/program.ts']
 
+/** Packages stay outside the bundles, so that `npm audit` sees them and their updates take effect. */
+const PACKAGES = /^[@\w][\w/-]*$/
+
 /**
- * The library contains a copy of ws, because the package breaks when an application bundles it: esbuild cannot convert its
+ * Gives `hearsay/client` a copy of ws, because the package breaks when an application bundles it: esbuild cannot convert its
  * `require` of built-in modules to an ES module, and Next.js replaces its optional native addons with empty objects.
  */
-const PACKAGES_BUT_WS = /^(?!ws$)[@\w][\w/-]*$/
+function copyOfWs(root: string, extension: 'ts' | 'js'): Plugin[] {
+  const source = JSON.stringify(join(root, 'node_modules/ws/lib/websocket.js'))
+  return [
+    substitute(`../transport/client-websocket.${extension}`, `export { default as WebSocket } from ${source}`),
+    ...withoutWsAddons(),
+  ]
+}
 
 /** Replaces each `require` of a built-in module. An import would be slower: see `src/transport/node-http.ts`. */
 function builtinsWithoutRequire(): Plugin {
@@ -35,23 +43,6 @@ function withoutWsAddons(): Plugin[] {
   return ['WS_NO_BUFFER_UTIL', 'WS_NO_UTF_8_VALIDATE'].map((name) =>
     patch({ name, appliesTo: isOfWs, find: `process.env.${name}`, replace: () => 'true' }),
   )
-}
-
-/** Makes the copy of ws use the `nextTick` of `realTimersFile`. Under Jest's fake one, no connection would ever close. */
-function realTicksInWs(realTimersFile: string): Plugin {
-  const realNextTick = `require(${JSON.stringify(realTimersFile)}).nextTick(`
-  return patch({ name: 'real-ticks-in-ws', appliesTo: isOfWs, find: 'process.nextTick(', replace: () => realNextTick })
-}
-
-/** Makes the copy of ws find the functions of `wordMaskFile` where it looks for those of `node:http`. */
-function wordMasksInWs(wordMaskFile: string): Plugin {
-  const masks = `require(${JSON.stringify(wordMaskFile)})`
-  return patch({
-    name: 'word-masks-in-ws',
-    appliesTo: (file) => isOfWs(file) && basename(file) === 'buffer-util.js',
-    find: "require('http')",
-    replace: () => masks,
-  })
 }
 
 function isOfWs(file: string): boolean {
@@ -78,17 +69,8 @@ async function bundleCommand(root: string): Promise<void> {
     cwd: root,
     input: { main: 'scripts/node-version/command.js' },
     platform: 'node',
-    external: (id, importer) => id in shared || isLoadedAtRunTime(id, importer),
+    external: [...Object.keys(shared), PACKAGES],
     plugins: [
-      // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
-      substitute('ws', requireWs(join(root, 'src/transport/word-mask.ts'))),
-      {
-        // `yargs/helpers` imports all that the help needs. Without this, each command would load that for the parser.
-        name: 'lean-parser',
-        transform: (_, id) => (packageFolderOf(id) === undefined ? null : { moduleSideEffects: false }),
-      },
-      // Outside of node_modules, yargs asks for the working directory while it loads, which throws if that was deleted.
-      patch({ name: 'no-working-directory', find: YARGS_FALLBACK, replace: () => '__dirname' }),
       patch({ name: 'bundled-simulator', find: SIMULATOR_PATH, replace: () => '`../../library/sim-' }),
       {
         // package.json says that no module has side effects, but the command consists of them.
@@ -108,8 +90,6 @@ async function bundleCommand(root: string): Promise<void> {
     },
   })
   removeOthers(join(root, 'dist/src/program'), output)
-  // Early releases had their command at this path, and service files may still name it.
-  writeFileSync(join(root, 'dist/src/cli/main.js'), "#!/usr/bin/env node\nimport '../program/main.js'\n")
 }
 
 async function bundleLibrary(root: string): Promise<void> {
@@ -128,13 +108,8 @@ async function bundleLibrary(root: string): Promise<void> {
       'soak-worker': 'sim/soak/soak-worker.ts',
     },
     platform: 'node',
-    external: [...Object.keys(shared), PACKAGES_BUT_WS],
-    plugins: [
-      ...withoutWsAddons(),
-      wordMasksInWs(join(root, 'src/transport/word-mask.ts')),
-      builtinsWithoutRequire(),
-      realTicksInWs(join(root, 'src/platform/real-timers.ts')),
-    ],
+    external: [...Object.keys(shared), PACKAGES],
+    plugins: [...copyOfWs(root, 'ts'), builtinsWithoutRequire()],
     output: {
       dir: 'dist/src/library',
       charset: 'ascii',
@@ -185,11 +160,9 @@ async function bundleCommonJs(root: string): Promise<void> {
     cwd: join(root, 'dist'),
     input: entries,
     platform: 'node',
-    external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
+    external: [PACKAGES, 'socket.io-adapter'],
     plugins: [
-      ...withoutWsAddons(),
-      wordMasksInWs(join(root, 'dist/src/transport/word-mask.js')),
-      realTicksInWs(join(root, 'dist/src/platform/real-timers.js')),
+      ...copyOfWs(root, 'js'),
       {
         name: 'types',
         generateBundle() {
@@ -223,16 +196,6 @@ function removeOthers(folder: string, output: readonly { readonly fileName: stri
   }
 }
 
-/**
- * Packages stay outside the bundle, so that their updates reach the command. The exception is yargs with its dependencies,
- * which every command loads. ws has a plugin of its own.
- */
-function isLoadedAtRunTime(id: string, importer = ''): boolean {
-  const isPackage = /^[@\w][\w/-]*$/.test(id)
-  const isOfYargs = /^yargs(\/|$)/.test(id) || packageFolderOf(importer) !== undefined
-  return isPackage && id !== 'ws' && !isOfYargs
-}
-
 /** The folder of the package that a file belongs to; `undefined` for a file of hearsay, wherever the clone is. */
 function packageFolderOf(file: string): string | undefined {
   const [folder] = /^.*node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(file) ?? []
@@ -253,21 +216,4 @@ function licenceIn(folder: string): string {
   const name = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file))
   if (name === undefined) throw new Error(`${folder} has no licence file, so it must not be bundled`)
   return readFileSync(join(folder, name), 'utf8').replaceAll('\u00a9', '(c)')
-}
-
-/**
- * Loads ws by its path. For the name `ws`, Bun substitutes a module of its own, which does not read from the socket that
- * the node meters, and cannot dial with a secret. The command owns its process, so it may add the functions of
- * `wordMaskFile` to `node:http`, where ws looks for them.
- */
-function requireWs(wordMaskFile: string): string {
-  return `
-import { createRequire } from 'node:module'
-import { dirname } from 'node:path'
-import { websocketMask, websocketUnmask } from ${JSON.stringify(wordMaskFile)}
-const load = createRequire(import.meta.url)
-const http = load('node:http')
-if (http.websocketMask === undefined) Object.assign(http, { websocketMask, websocketUnmask })
-export const { WebSocket, WebSocketServer } = load(dirname(load.resolve('ws/package.json')))
-`
 }

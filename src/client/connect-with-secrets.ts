@@ -4,16 +4,14 @@ import { issueToken } from '../access/delegation.ts'
 import { type Access, readSecrets, type Secrets } from '../access/secret.ts'
 import { HearsayError } from '../core/errors.ts'
 import { CLUSTER_DEFAULT } from '../core/model/cluster-name.ts'
+import type { Transport } from '../core/ports.ts'
 import { systemRng, systemTimers } from '../platform/clock.ts'
 import { isRegularFile, readTextFileSync } from '../platform/text-file.ts'
-import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
-import { CLIENT_LINK } from './connection/connection.ts'
 import { toUrls } from './node-urls.ts'
 
-/** Each connection authenticates with one of the current secrets. */
-export function connectWith(access: Access): Connect {
-  const transport = createWsTransport(CLIENT_LINK, access)
+/** Each connection authenticates with one of the current secrets. `transport` must have the same `access`. */
+export function connectWith(access: Access, transport: Transport): Connect {
   return (urls, options = {}) => {
     const needsToken = access.secrets().all.length > 0 && toUrls(urls).some((url) => url.startsWith('wss:'))
     const token = options.token ?? (needsToken ? () => operatorToken(access.secrets(), options.cluster) : undefined)

@@ -10,6 +10,7 @@ import type { ConnectionAccount } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { connectWith } from '../client/connect-with-secrets.ts'
+import { CLIENT_LINK } from '../client/connection/connection.ts'
 import type { Link, LinkEvents, Logger } from '../core/ports.ts'
 import { addressesToQuery, ClusterViews, type DashboardSettings } from '../diagnosis/cluster-views.ts'
 import type { Host } from '../host/host.ts'
@@ -22,6 +23,7 @@ import { systemClock, systemTimers } from '../platform/clock.ts'
 import { createSessions } from '../server/session.ts'
 import type { HttpAnswer, HttpRequest, OnHttp } from '../transport/http-requests.ts'
 import { type Listening, listenWs } from '../transport/ws-listener.ts'
+import { createWsTransport } from '../transport/ws-transport.ts'
 import { FRAME_BYTES_MAX } from '../wire/encoding/limits.ts'
 import { embeddedStore } from './embedded-store.ts'
 import type { NodeAccess } from './node-access.ts'
@@ -80,7 +82,7 @@ export class NodePort {
   serve({ host, access, pageRule, logger, dashboard }: NodePortOptions): void {
     const common = { api: host, clock: systemClock, timers: systemTimers, logger, pageRule }
     const views = new ClusterViews({
-      connect: connectWith(access),
+      connect: connectWith(access, createWsTransport(CLIENT_LINK, access)),
       timers: systemTimers,
       cluster: host.cluster,
       nodes: () => addressesToQuery(host.members(), pageRule.address),

@@ -13,6 +13,7 @@ const REASON_BYTES_MAX = 123
 export const CLOSE_NORMAL = 1000
 export const CLOSE_GOING_AWAY = 1001
 export const CLOSE_UNSUPPORTED = 1003
+export const CLOSE_ABNORMAL = 1006
 
 /** The other side has ended the link with a close frame. */
 export const CLOSED_BY_PEER = 'the other side closed the link'
@@ -52,7 +53,7 @@ export function shortenReason(reason: string): string {
 
 /** The text for a close by the other side, or for a connection that ended without a close frame (code 1005, 1006). */
 export function closeWords(code: number, reason: string): string {
-  if (code === 1006) return 'the connection was lost'
+  if (code === CLOSE_ABNORMAL) return 'the connection was lost'
   if (reason.startsWith(REFUSED)) return reason
   const text = reason === '' ? (CODE_WORDS[code] ?? 'no reason given') : reason
   return `${CLOSED_BY_PEER}: ${text} (${code})`

@@ -43,27 +43,50 @@ it('with a frozen `performance.now`, as under Sinon', async () => {
   expect(await outputOf(fakes + IMPORTS + SCENARIO)).toBe('done\n')
 })
 
-it('with a frozen `process.nextTick`, as under Jest', async () => {
-  // Jest gives the modules of a test their own `process` and globals, so Node.js itself keeps the real ones.
-  const sandbox = `
+/** Jest gives the modules of a test, and their packages, their own `process` and globals. Node.js keeps the real ones. */
+function likeJest(wsFile: string): string {
+  return `
     import { readFileSync } from 'node:fs'
     import { createRequire } from 'node:module'
     const frozen = () => Object.assign(() => {}, { clock: {} })
     const fakeProcess = Object.create(process, { nextTick: { value: frozen() } })
     const modules = new Map()
     function load(path) {
-      if (modules.has(path)) return modules.get(path)
-      const exports = {}
-      modules.set(path, exports)
+      if (modules.has(path)) return modules.get(path).exports
+      const module = { exports: {} }
+      modules.set(path, module)
       const real = createRequire(path)
-      const require = (id) => (id.endsWith('.cjs') ? load(real.resolve(id)) : real(id))
-      const scope = { exports, require, process: fakeProcess, queueMicrotask: frozen(), setImmediate: frozen(), __filename: path }
-      new Function(...Object.keys(scope), readFileSync(path, 'utf8'))(...Object.values(scope))
-      return exports
+      const require = (id) => {
+        if (id === 'ws') return load(${JSON.stringify(join(ROOT, 'node_modules/ws', wsFile))})
+        const isOwn = id.endsWith('.cjs') || (id.startsWith('.') && path.endsWith('.js'))
+        return isOwn ? load(real.resolve(id)) : real(id)
+      }
+      const fakes = { process: fakeProcess, queueMicrotask: frozen(), setImmediate: frozen() }
+      const scope = { module, exports: module.exports, require, __filename: path, ...fakes }
+      // In a block, a module can declare the name of a global again.
+      new Function(...Object.keys(scope), '"use strict"; {' + readFileSync(path, 'utf8') + '\\n}')(...Object.values(scope))
+      return module.exports
     }
     const { createNode } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/hearsay.cjs'))})
     const { connect } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/client.cjs'))})`
-  expect(await outputOf(sandbox + SCENARIO)).toBe('done\n')
+}
+
+it.each([
+  ['Jest', 'index.js'],
+  ["Jest's jsdom, which selects the stub of ws for browsers", 'browser.js'],
+])('with a frozen `process.nextTick`, as under %s', async (_, wsFile) => {
+  expect(await outputOf(likeJest(wsFile) + SCENARIO)).toBe('done\n')
+})
+
+it('with a frozen `process.nextTick`, a declined dial ends and leaves no timer', async () => {
+  const declined = `
+    const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error' })
+    const kv = connect(node.url + '/nowhere', { failFast: true })
+    console.log(await kv.get('a').catch(({ code }) => code))
+    await kv.close()
+    await node.close()
+    console.log(process.getActiveResourcesInfo().includes('Timeout'))`
+  expect(await outputOf(likeJest('index.js') + declined)).toBe('ERR_UNREACHABLE\nfalse\n')
 })
 
 it.each([

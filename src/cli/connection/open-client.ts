@@ -6,6 +6,8 @@ import type { Client, ConnectOptions } from '../../client/client.ts'
 import { bytes } from '../../client/codecs/codec.ts'
 import { connect } from '../../client/connect.ts'
 import { connectWith, reloadingAccess } from '../../client/connect-with-secrets.ts'
+import { CLIENT_LINK } from '../../client/connection/connection.ts'
+import { createWsTransport } from '../../transport/ws-transport.ts'
 import { givenSecrets } from '../command/remote-flags.ts'
 import type { Clients, RemoteArgs } from '../io/io.ts'
 
@@ -18,7 +20,8 @@ export function openClient(
   // Discovery is off, because the user means exactly the nodes on the command line.
   const { cluster, timeout, token, isPatient = false } = args
   const secret = givenSecrets(args)
-  const open = secret === undefined ? connect : connectWith(reloadingAccess(secret, args.secretFile))
+  const access = secret === undefined ? undefined : reloadingAccess(secret, args.secretFile)
+  const open = access === undefined ? connect : connectWith(access, createWsTransport(CLIENT_LINK, access))
   return open(urls, {
     codec: bytes,
     cluster,

@@ -1,0 +1,107 @@
+/**
+ * Dials other nodes from Node.js. Each dial makes one link, which opens, or closes with a reason once it makes no progress
+ * (`dial-deadline.ts`). The transport never redials; the dialer decides that.
+ */
+import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import type { WebSocket } from 'ws'
+import { type Access, OPEN_ACCESS } from '../access/secret.ts'
+import type { Link, LinkEvents, Transport } from '../core/ports.ts'
+import { errorWords } from './close-reasons.ts'
+import { addressTimeoutMs, DialDeadline } from './dial-deadline.ts'
+import { KeyedDial } from './keyed-dial.ts'
+import { zonedHost } from './link-local.ts'
+import { linkUrl } from './link-url.ts'
+import { rotatingDnsLookup } from './rotating-dns-lookup.ts'
+import { TOKEN_PROTOCOLS } from './subprotocols.ts'
+import { WsLink, type WsLinkLimits, wsOptions } from './ws-link.ts'
+
+export interface WsTransportOptions extends WsLinkLimits {
+  /** Appended to addresses without a path: `/peer` between nodes, `/` for clients. */
+  readonly path: string
+  /** The longest time for one step of a dial, other than the name lookup. */
+  readonly dialTimeoutMs: number
+  /** Whether successive dials of a name must visit each of its machines, whatever else the process dials meanwhile. */
+  readonly hasOwnRotation?: boolean
+}
+
+/** Spreads the clients of one process over the machines of a name. */
+const sharedLookup = rotatingDnsLookup()
+
+/**
+ * A transport over this class of ws. Addresses are `host:port`, `ws://…` or `wss://…`, and `dial` never throws. With a secret,
+ * links to `ws://` addresses are authenticated and encrypted.
+ */
+export function createWsDialler(
+  Dialled: typeof WebSocket,
+  options: WsTransportOptions,
+  access: Access = OPEN_ACCESS,
+): Transport {
+  const rotatingLookup = options.hasOwnRotation === true ? rotatingDnsLookup() : sharedLookup
+  const dial = (address: string, events: LinkEvents, hasToken = false, mayCompress = false): Link => {
+    const link = new WsLink(address, options)
+    const deadline = new DialDeadline(options.dialTimeoutMs, {
+      progressed: (next) => link.isDialling && events.progressed?.(next),
+      expired: (reason) => link.cut(reason),
+    })
+    const resolving = {
+      lookup: deadline.watchLookup(rotatingLookup),
+      autoSelectFamilyAttemptTimeout: addressTimeoutMs(),
+    }
+    let ws: WebSocket
+    let keyedDial: KeyedDial | undefined
+    try {
+      const text = linkUrl(address, options.path)
+      if (text === undefined) throw new Error(`not an address: ${address}`)
+      const url = new URL(text)
+      const host = url.hostname.replace(/^\[|\]$/g, '')
+      const isPlain = url.protocol === 'ws:'
+      const zoned = zonedHost(address, url)
+      const place = { host, port: Number(url.port || (isPlain ? 80 : 443)), ...resolving, ...zoned }
+      if (isPlain && access.secrets().all.length > 0) keyedDial = new KeyedDial(access.secrets(), place, deadline)
+      const connectZoned = (): Socket => {
+        const socket = connectTcp(place)
+        if (isPlain) return socket
+        deadline.watchSocket(socket)
+        return connectTls({ host, socket })
+      }
+      const createConnection = keyedDial?.connect ?? (zoned && connectZoned)
+      // With the secret, a client may ask for tokens.
+      const protocols = hasToken || keyedDial !== undefined ? TOKEN_PROTOCOLS : []
+      ws = new Dialled(url, protocols, {
+        ...wsOptions(options, mayCompress),
+        ...resolving,
+        createConnection,
+        finishRequest: (request) => {
+          request.once('socket', (socket) => deadline.watchSocket(socket))
+          // The listener of ws fails the link, so the status must be known before it runs.
+          request.prependOnceListener('response', ({ statusCode }) => link.declined(statusCode))
+          request.end()
+        },
+      })
+    } catch (error) {
+      deadline.end()
+      // Node.js refuses some hosts and ports before it dials.
+      link.abandon(errorWords(error as Error), events)
+      return link
+    }
+    ws.once('open', () => {
+      deadline.end()
+      link.secretId = keyedDial?.secretId
+      // While `none` is among the secrets, an attacker on the path could force a plaintext link and read an
+      // administrator's token.
+      link.refusesToken = keyedDial !== undefined && link.secretId === undefined
+    })
+    link.onClosed = () => {
+      deadline.end()
+      keyedDial?.cancel()
+    }
+    link.attach(ws, events)
+    return link
+  }
+  const machinesAt = (address: string): number => {
+    const url = linkUrl(address, options.path) ?? ''
+    return URL.canParse(url) ? rotatingLookup.machinesAt(new URL(url).hostname) : 0
+  }
+  return { dial, dialCompressed: (address, events) => dial(address, events, false, true), machinesAt }
+}

@@ -1,0 +1,20 @@
+/** The installed package ws. The import is static, so that tools which trace the files of an application find it. */
+
+import { createRequire } from 'node:module'
+import { dirname } from 'node:path'
+import * as imported from 'ws'
+
+/**
+ * For the name `ws`, Bun substitutes a module of its own, which does not read from the socket that the node meters, and
+ * cannot dial with a secret. Jest's jsdom substitutes a stub for browsers.
+ */
+const isSubstituted = 'bun' in process.versions || imported.WebSocketServer === undefined
+const ws = isSubstituted ? loadByPath() : imported
+
+export const WebSocket: typeof imported.WebSocket = ws.WebSocket
+export const WebSocketServer: typeof imported.WebSocketServer = ws.WebSocketServer
+
+function loadByPath(): typeof imported {
+  const load = createRequire(import.meta.url)
+  return load(dirname(load.resolve('ws/package.json')))
+}
