@@ -5,7 +5,7 @@
 
 import { randomInt } from 'node:crypto'
 import { HearsayError } from '../core/errors.ts'
-import { takePortableName } from '../platform/machine-name.ts'
+import { takeName } from '../platform/machine-name.ts'
 import { bindError } from '../transport/port-probe.ts'
 import { LOOPBACK } from './place.ts'
 
@@ -23,7 +23,7 @@ export async function reservePort(): Promise<PortReservation> {
   let failure: string | undefined = 'EADDRINUSE'
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const port = randomInt(FIRST_PORT, END_PORT)
-    const release = await takePortableName(`port/${port}`)
+    const release = await takeName(`port/${port}`)
     if (release === undefined) continue
     failure = await bindError(LOOPBACK, port)
     if (failure === undefined) return { port, release }

@@ -43,7 +43,7 @@ export function retryWhileBusySync<T>(operation: () => T): T {
   return operation()
 }
 
-/** Deletes a file if it exists. On Windows, `rmSync` of Node.js 23.0 to 24.13.0 does nothing if the path is not ASCII. */
+/** Deletes a file if it exists. */
 export function removeFile(path: string): void {
   try {
     retryWhileBusySync(() => unlinkSync(path))

@@ -84,8 +84,8 @@ async function lockIn(path: string): Promise<() => void> {
 }
 
 /**
- * Creates the folder (mode 0700) and its missing parents. Does not use `recursive`: if the system refuses with ENOENT,
- * as below /proc, Node 20 would retry forever. Throws the error of the system.
+ * Creates the folder (mode 0700) and its missing parents. Does not use `recursive`, because each new
+ * folder must be synced in its parent. Throws the error of the system.
  */
 export function makeFolder(path: string): void {
   if (fs.existsSync(path)) return

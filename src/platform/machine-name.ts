@@ -15,11 +15,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connectError, listenAt, type OnConnection } from './local-socket.ts'
 
-/** The limit of macOS. Node.js 20 would truncate a longer path, and different names would then be equal. */
+/** The limit of macOS. */
 const SOCKET_PATH_BYTES_MAX = 103
 const HASH_CHARS = 32
-/** A name of this length fills an abstract address. */
-const FULL_NAME_CHARS = 99
 
 /**
  * Takes a name, and returns a function that frees it. Returns `undefined` if a living process has the name, which may be
@@ -38,11 +36,6 @@ export async function takeName(name: string, onConnection?: OnConnection): Promi
   return takeUnanswered(path, onConnection)
 }
 
-/** Like `takeName`, but processes of other runtimes and versions see the name too. */
-export async function takePortableName(name: string, onConnection?: OnConnection): Promise<(() => void) | undefined> {
-  return takeAll(spellingsOf(name).map((spelling) => takeName(spelling, onConnection)))
-}
-
 /** Keeps all of these names, or none. */
 export async function takeAll(
   attempts: readonly Promise<(() => void) | undefined>[],
@@ -56,20 +49,11 @@ export async function takeAll(
   return undefined
 }
 
-/** Connects to the holder of a portable name. Resolves with `undefined` if there is none. */
-export async function connectToName(name: string): Promise<Socket | undefined> {
-  for (const spelling of spellingsOf(name)) {
-    const found = await new Promise<Socket | undefined>((resolve) => {
-      const socket = connect(pathOf(spelling), () => resolve(socket)).on('error', () => resolve(undefined))
-    })
-    if (found !== undefined) return found
-  }
-  return undefined
-}
-
-/** Node.js 20 pads a short abstract address, so that later versions do not find it. Bun refuses a full one. */
-function spellingsOf(name: string): readonly string[] {
-  return process.platform === 'linux' ? [name, name.padEnd(FULL_NAME_CHARS, '.')] : [name]
+/** Connects to the holder of a name. Resolves with `undefined` if there is none. */
+export function connectToName(name: string): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect(pathOf(name), () => resolve(socket)).on('error', () => resolve(undefined))
+  })
 }
 
 function pathOf(name: string): string {

@@ -220,7 +220,7 @@ function abortResponse(
     if (resetAfterMs === 0) reset()
     else setTimeout(reset, resetAfterMs)
   } else if (isEndless && /\bclose\b/i.test(headers.connection ?? '')) response.end()
-  // Node.js 26 hands the latest pieces to the socket only at the next tick.
+  // Node.js hands the latest pieces to the socket only at the next tick.
   else nextTick(() => socket.destroySoon())
 }
 

@@ -1,5 +1,5 @@
 /**
- * The module `node:http`. An `import` would read all of its exports, and from Node.js 22 on, reading `WebSocket` loads the
+ * The module `node:http`. An `import` would read all of its exports, and reading `WebSocket` loads the
  * whole HTTP client undici. That costs 5 MiB, and slows down every start.
  */
 

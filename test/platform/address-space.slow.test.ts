@@ -8,8 +8,7 @@ const MODULE_URL = new URL('../../dist/src/platform/address-space.js', import.me
 const PROGRAM = `import(${JSON.stringify(MODULE_URL)}).then((module) => process.stdout.write(String(module.isAddressSpaceLimited())))`
 
 it('reports no limit if a sandbox forbids reading it', () => {
-  const flag = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
-  const args = [flag, `--allow-fs-read=${join(import.meta.dirname, '../../*')}`, '-e', PROGRAM]
+  const args = ['--permission', `--allow-fs-read=${join(import.meta.dirname, '../../*')}`, '-e', PROGRAM]
   expect(execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' })).toBe('false')
 })
 

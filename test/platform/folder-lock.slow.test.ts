@@ -15,7 +15,7 @@ import { spawnProgram } from '../support/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 import { newFolder } from './folders.ts'
 
-/** The compiled module, so that another process can run it on every supported Node.js. */
+/** The compiled module, for another process. */
 const DISK_MODULE = new URL('../../dist/src/platform/disk.js', import.meta.url).href
 
 /** Opens a folder on command, prints the result, and keeps running. */

@@ -7,8 +7,6 @@ import { spawnProgram } from '../support/programs.ts'
 import { IS_WINDOWS } from '../support/system.ts'
 import { applicationFolder, importOf, ROOT } from './programs.ts'
 
-const known = process.allowedNodeEnvironmentFlags
-
 function outputWith(dataDir: string | undefined): Promise<string> {
   return outputOf(`
       const { createNode } = ${importOf('hearsay')}
@@ -24,8 +22,8 @@ function outputWith(dataDir: string | undefined): Promise<string> {
 async function outputOf(source: string): Promise<string> {
   const folder = realpathSync(applicationFolder(source))
   const flags = [
-    known.has('--permission') ? '--permission' : '--experimental-permission',
-    ...(known.has('--allow-net') ? ['--allow-net'] : []),
+    '--permission',
+    '--allow-net',
     ...[ROOT, realpathSync(join(ROOT, 'node_modules')), folder].map((path) => `--allow-fs-read=${join(path, '*')}`),
     `--allow-fs-write=${join(folder, '*')}`,
   ]
@@ -41,16 +39,8 @@ it('a node without a data folder serves a client', async () => {
   expect(await outputWith(undefined)).toBe('hello\n')
 })
 
-/** The permission model does so since the releases of January 2026. */
-async function disablesFsync(): Promise<boolean> {
-  const output = await outputOf(`
-    import { fsyncSync, openSync } from 'node:fs'
-    fsyncSync(openSync('file', 'w'))`)
-  return output.includes('ERR_ACCESS_DENIED')
-}
-
-it('a data folder is refused at the start if Node.js disables fsync, and works otherwise', async () => {
+it('a data folder is refused at the start, because Node.js disables fsync', async () => {
   // Windows syncs no folders, so there the first sync of a file fails instead.
   const refusal = IS_WINDOWS ? /ERR_DISK_FAILED/ : /The data folder .* cannot be used: fsync API is disabled/
-  expect(await outputWith('data')).toMatch((await disablesFsync()) ? refusal : /^hello\n$/)
+  expect(await outputWith('data')).toMatch(refusal)
 })

@@ -76,8 +76,6 @@ fs.fstat = (...args) =>
   })
 
 if (platform === 'win32') {
-  // Like Node.js 23.0 to 24.13.0.
-  fs.rmSync = (path, options) => (/^[ -~]*$/.test(resolve(path)) ? real.rmSync(path, options) : undefined)
   refuse('fsync', isReadOnly)
   refuse('fdatasync', isReadOnly)
   refuse('rename', (_, to) => isOpen(to))

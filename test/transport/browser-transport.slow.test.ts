@@ -9,15 +9,13 @@ import { createWebSocketTransport, type WebSocketConstructor } from '../../src/t
 import { numberedFrame, SUITE_LIMITS, transportSuite } from '../support/transport-suite.ts'
 import { DIAL_OPTIONS, dialled, loopback, tcpServer, until, witnessed } from './sockets.ts'
 
-// The `WebSocket` of `ws` has the interface of browsers. Node.js 22 and later also have a native one.
+// The `WebSocket` of `ws` has the interface of browsers.
 const ofWs = WebSocket as unknown as WebSocketConstructor
-const native = (globalThis as { WebSocket?: unknown }).WebSocket as WebSocketConstructor | undefined
 
 transportSuite('WebSocket interface', () => loopback(createWebSocketTransport({ ...DIAL_OPTIONS, WebSocket: ofWs })), {
   refusal: /./,
 })
-if (native !== undefined)
-  transportSuite('native WebSocket', () => loopback(createWebSocketTransport(DIAL_OPTIONS)), { refusal: /./ })
+transportSuite('native WebSocket', () => loopback(createWebSocketTransport(DIAL_OPTIONS)), { refusal: /./ })
 
 describe('WebSocket transport', () => {
   it('closes a dial when the server accepts the connection but never answers', async () => {

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net'
 import { type ErrorCode, HearsayError } from '../../core/errors.ts'
 import type { NodeGroup } from '../../local/node-group.ts'
 import { LOOPBACK } from '../../local/place.ts'
-import { connectToName, takeAll, takePortableName } from '../../platform/machine-name.ts'
+import { connectToName, takeAll, takeName } from '../../platform/machine-name.ts'
 import { usage } from '../command/verb.ts'
 import { carryOut, type LocalAction } from './actions.ts'
 
@@ -40,7 +40,7 @@ export async function acceptActions(group: NodeGroup, dir: string): Promise<() =
     const reply = await run(socket).catch(toReply)
     socket.end(`${JSON.stringify(reply)}\n`)
   }
-  const close = await takeAll(channels.map((channel) => takePortableName(channel, answer)))
+  const close = await takeAll(channels.map((channel) => takeName(channel, answer)))
   if (close !== undefined) return close
   const ports = group.places.map(({ port }) => port).join(', ')
   throw new HearsayError('ERR_ADDRESS_IN_USE', `a stopped node of another local cluster has one of the ports ${ports}`)
