@@ -155,7 +155,7 @@ it('the ballast alone still makes this version of V8 collect', () => {
 it('a requested collection happens although minor ones come first, and the ballast has no effect', () => {
   const withMinorCollections = `
     WebAssembly.Memory = class { buffer = {} }
-    setInterval(() => gc({ type: 'minor' }), 1)`
+    setInterval(() => gc({ type: 'minor' }), 1).unref()`
   expect(outputOf(`${REQUEST}; ${withMinorCollections}`, '--no-memory-reducer', '--expose-gc')).toBe('collected')
 })
 
