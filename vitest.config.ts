@@ -79,6 +79,8 @@ export default defineConfig({
     expect: { poll: { timeout: PATIENCE_MS, interval: 10 } },
     maxWorkers: 3,
     maxConcurrency: 8,
+    // Otherwise the start of a concurrent test would erase the calls that the mocks of the others have recorded.
+    clearMocks: false,
     // Most code runs for a few seconds only, so V8 saves more time when it compiles less than it loses by slower code.
     // A larger young generation saves collections.
     execArgv: [
