@@ -80,7 +80,9 @@ describeTogether('the package', () => {
   })
 
   it('serves a node and its dashboard', async () => {
-    const { stdout } = spawnProgram(process.execPath, [COMMAND, 'serve', '--listen', '127.0.0.1:0'], { cwd: packed })
+    const { stdout } = spawnProgram(process.execPath, [COMMAND, 'serve', '--in-memory', '--listen', '127.0.0.1:0'], {
+      cwd: packed,
+    })
     const url = (await urlOf(stdout)).replace('ws:', 'http:')
     const page = await fetch(url, { headers: { accept: 'text/html' } })
     expect(await page.text()).toContain('<script type="module">')

@@ -28,8 +28,10 @@ export class ServedNode extends Subprocess {
     { flags = [], main = commandPath(), env, inside = [] }: ServeOptions,
   ): Promise<ServedNode> {
     const [program = '', ...args] = [...inside, process.execPath, ...EXIT_WITH_PARENT_FLAGS, main, 'serve', ...flags]
+    // A variable, because the previous release refuses the flag.
+    const memory = flags.includes('--data-dir') ? {} : { HEARSAY_IN_MEMORY: '1' }
     const node = new ServedNode(program, args, {
-      env: { ...process.env, ...env },
+      env: { ...process.env, ...memory, ...env },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     })
     scope.keep(node)

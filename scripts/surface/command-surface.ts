@@ -31,7 +31,7 @@ export async function surfaceOf(start: StartCommand): Promise<Tree> {
     start(['serve', '--json', '--log-level', 'silent', '--listen', '127.0.0.1:0', '--name', name, ...flags], '')
   const first = serve('a', '--data-dir', join(folder.path, 'a'))
   const ready = await lineOf(first)
-  const second = serve('b', '--seeds', urlIn(ready))
+  const second = serve('b', '--data-dir', join(folder.path, 'b'), '--seeds', urlIn(ready))
   try {
     const peer = urlIn(await lineOf(second))
     const outputs = await outputsOf(start, urlIn(ready), peer, folder.path)

@@ -55,8 +55,11 @@ export interface Secrets {
   readonly acceptsNone: boolean
 }
 
-/** No secret is set, so everybody may do everything. */
+/** No secret is set, not even `none`, so everybody may do everything. Such a node listens only on loopback. */
 export const OPEN: Secrets = { all: [], acceptsNone: true }
+
+/** Ends the message of a node that refuses to start without any secret setting. */
+export const OPEN_ON_PURPOSE = "To admit everybody on purpose, set HEARSAY_SECRET=none, or secret: 'none' in createNode"
 
 /** Supplies the secrets of a node, which may change while the node runs. */
 export interface Access {

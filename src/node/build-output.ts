@@ -1,11 +1,12 @@
 /**
- * Warns about a data folder that the next build or installation will delete. A relative `dataDir` ends up in one when a
- * generated server changes its working directory, as that of Next.js does. This is only a warning, because a volume may
- * be mounted there.
+ * Finds a data folder that the next build or installation will delete. A relative `dataDir` ends up in one when a
+ * generated server changes its working directory, as that of Next.js does, so it is refused. An absolute one causes only
+ * a warning, because a volume may be mounted there.
  */
 
 import { existsSync, realpathSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
+import { invalidArgument } from '../core/errors.ts'
 import type { Logger } from '../core/ports.ts'
 import { unlessDenied } from '../platform/permissions.ts'
 
@@ -25,17 +26,40 @@ const COMMON_FOLDERS: ReadonlySet<string> = new Set(['build', 'dist', 'out'])
 /** Next.js writes this file into its output, whose name is configurable. */
 const NEXT_MARKER = 'BUILD_ID'
 
-/** `dataDir` must exist. Symbolic links are followed, since a build deletes only the link. */
+/** Throws `ERR_INVALID_ARGUMENT`. */
+export function refuseIfRelativeInBuildOutput(dataDir: string): void {
+  const problem = isAbsolute(dataDir) ? undefined : problemOf(dataDir)
+  if (problem === undefined) return
+  throw invalidArgument(
+    `${problem}. Set dataDir to an absolute path outside the project, and move existing data there. To stay in this place, set it to ${resolve(dataDir)}`,
+  )
+}
+
 export function warnIfInBuildOutput(dataDir: string, logger: Logger): void {
-  for (let folder = realpathSync(dataDir); folder !== dirname(folder); folder = dirname(folder)) {
-    const isOutput = unlessDenied(() => isBuildOutput(folder))
-    if (isOutput === undefined) return
-    if (!isOutput) continue
-    const problem = `The data folder is inside ${basename(folder)}, which the next build or installation deletes with all data`
-    const advice = 'Stop the node, move the folder out of the project, and set dataDir to its absolute path'
-    logger.warn({ dataDir }, `${problem}. ${advice}`)
-    return
-  }
+  const problem = problemOf(dataDir)
+  if (problem === undefined) return
+  logger.warn(
+    { dataDir },
+    `${problem}. Stop the node, move the folder out of the project, and set dataDir to its new path`,
+  )
+}
+
+function problemOf(dataDir: string): string | undefined {
+  const output = unlessDenied(() => buildOutputAround(realPathOf(resolve(dataDir))))
+  if (output === undefined) return undefined
+  return `The data folder is inside ${basename(output)}, which the next build or installation deletes with all data`
+}
+
+/** Follows symbolic links, since a build deletes only the link. The last parts of the path need not exist. */
+function realPathOf(path: string): string {
+  const parent = dirname(path)
+  if (existsSync(path)) return realpathSync(path)
+  return parent === path ? path : join(realPathOf(parent), basename(path))
+}
+
+function buildOutputAround(folder: string): string | undefined {
+  if (folder === dirname(folder)) return undefined
+  return isBuildOutput(folder) ? folder : buildOutputAround(dirname(folder))
 }
 
 function isBuildOutput(folder: string): boolean {

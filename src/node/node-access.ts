@@ -3,7 +3,6 @@
  * file is rejected, so it can never disable authentication. The status reports it until it is usable again.
  */
 
-import { isLoopback } from '../access/host-name.ts'
 import { type Access, OPEN, readSecrets, type Secrets } from '../access/secret.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { Logger, Timers } from '../core/ports.ts'
@@ -111,12 +110,4 @@ export class NodeAccess implements TlsOptions, Access {
     }
     this.#ends.push(followText(present, read, this.#timers, changed))
   }
-}
-
-/** `host`: the address at which the node listens. */
-export function warnIfOpen(secrets: Secrets, host: string, logger: Logger): void {
-  if (secrets !== OPEN || isLoopback(host)) return
-  const text =
-    'Everybody who reaches this port may read and change all data. Set a secret (HEARSAY_SECRET_FILE), or HEARSAY_SECRET=none if this is intended'
-  logger.warn({ host }, text)
 }

@@ -14,7 +14,6 @@ import type { RespOptions } from '../resp/resp-shared.ts'
 import { listenTcp, type TcpListening } from '../transport/tcp-listener.ts'
 import type { TlsOptions } from '../transport/tls-port.ts'
 import type { Listening } from '../transport/ws-listener.ts'
-import { warnIfOpen } from './node-access.ts'
 import { type NodeSettings, parseListen } from './node-options.ts'
 
 const CONNECTIONS_MAX = 10_000
@@ -69,7 +68,6 @@ export async function openRedisPort(
     logger,
   })
   logger.info({ host: listening.host, port: listening.port }, 'The node accepts Redis clients')
-  warnIfOpen(host.access.secrets(), listening.host, logger)
   if (tls === undefined && host.access.secrets().all.length > 0 && !isLoopback(listening.host))
     logger.warn(
       { host: listening.host },

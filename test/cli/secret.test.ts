@@ -157,7 +157,9 @@ it('`hearsay serve` removes the secret from its environment', async () => {
   // A settings file may put its byte order mark before the name.
   const names = ['HEARSAY_SECRET', '\ufeffHEARSAY_SECRET']
   for (const name of names) process.env[name] = S
-  const serving = start(['serve', '--listen', '127.0.0.1:0', '--log-level', 'silent'], { env: { HEARSAY_SECRET: S } })
+  const serving = start(['serve', '--in-memory', '--listen', '127.0.0.1:0', '--log-level', 'silent'], {
+    env: { HEARSAY_SECRET: S },
+  })
   expect(await serving.stdout.until(/^node \S+ of cluster hearsay at ws:\S+,/)).toBeTruthy()
   expect(names.map((name) => process.env[name])).toEqual([undefined, undefined])
   serving.stop()

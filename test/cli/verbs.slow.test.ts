@@ -384,6 +384,7 @@ describe('serve', () => {
       HEARSAY_CLUSTER: 'c1',
       HEARSAY_LOG_LEVEL: 'silent',
       HEARSAY_JSON: 'true',
+      HEARSAY_IN_MEMORY: '1',
       HEARSAY_SEEDS: `127.0.0.1:1,${a.url}`,
     }
     const serve = start(['serve'], { env })

@@ -147,7 +147,7 @@ const TABLE: readonly Wrong[] = [
   ['serve --fsync maybe', 2, 'ERR_USAGE: --fsync must be one of always, interval, never', help('serve')],
   ['serve --faults=perhaps', 2, 'ERR_USAGE: --faults must be true or false', help('serve')],
   [
-    'serve --listen HOST --log-level silent',
+    'serve --in-memory --listen HOST --log-level silent',
     1,
     'ERR_ADDRESS_IN_USE: Another program, or another node of this process, listens on HOST already.',
     'set --listen, or --resp, to another host:port; port 0 selects a free port',

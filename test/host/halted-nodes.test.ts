@@ -55,7 +55,6 @@ async function stoppedNode(first: string) {
 
 const ROWS = [
   // What, the former secret, the present one, the refusals, whether a server serves, whether a shop serves.
-  ['has lost its secret', OLD, UNSET, [LACKS_SECRET], false, false],
   ['has missed the first secret of its cluster', UNSET, UNSET, [LACKS_SECRET], false, false],
   ['has missed the removal of `none`', `${OLD} none`, `${OLD} none`, [LACKS_SECRET], false, true],
   ['has a changed secret', OLD, NEW, [OTHER_SECRET], false, true],
@@ -67,7 +66,6 @@ const ROWS = [
   ['is ahead of one clock', OLD, OLD, [CLOCK_AHEAD], true, true],
   ['is behind two clocks', OLD, OLD, [CLOCK_BEHIND, CLOCK_BEHIND], true, true],
   ['is between two clocks', OLD, OLD, [CLOCK_AHEAD, CLOCK_BEHIND], true, true],
-  ['has lost its secret, and reaches no seed', OLD, UNSET, [], true, true],
 ] as const
 
 describe.each(ROWS)('a node that %s', (_, former, present, refusals, serverServes, shopServes) => {
@@ -111,7 +109,7 @@ it('keeps the note in a checkpoint', async () => {
 })
 
 it('keeps waiting when the seed that has refused it goes down', async () => {
-  const { stage, restart, refuse, servesAfter } = await stoppedNode(OLD)
+  const { stage, restart, refuse, servesAfter } = await stoppedNode(UNSET)
   refuse(LACKS_SECRET)
   await restart(UNSET)
   await servesAfter(1_000)
@@ -132,39 +130,14 @@ it.each(['goes down', 'becomes a portal'])(
   },
 )
 
-it.each([
-  ['has lost its secret', OLD, false],
-  ['never had a secret', UNSET, true],
-])('ends its wait for an open peer that dials it only if it may be right: it %s', async (_, former, serves) => {
-  const { stage, restart, refuse, servesAfter } = await stoppedNode(former)
+it('ends its wait for an open peer that dials it, if it never had a secret', async () => {
+  const { stage, restart, refuse, servesAfter } = await stoppedNode(UNSET)
   refuse(LACKS_SECRET)
   await restart(UNSET)
   await servesAfter(1_000)
   const peer = stage.host('b', undefined, ['a'])
-  expect(await servesAfter(8_000)).toBe(serves)
-  expect(peer.host.status().keys).toBe(serves ? 1 : 0)
-})
-
-it('accepts no peer without its secret while a seed has not answered', async () => {
-  const { stage, restart, servesAfter } = await stoppedNode(OLD)
-  stage.net.deaf = true
-  const { host } = await restart(UNSET)
-  await servesAfter(500)
-  stage.net.deaf = false
-  stage.host('b', undefined, ['a'])
-  await servesAfter(2_000)
-  expect(host.status().links).toBe(0)
-})
-
-it('remembers a lost secret until it is started with `none`', async () => {
-  const { restart, servesAfter } = await stoppedNode(OLD)
-  const errors: number[] = []
-  for (const secret of [UNSET, UNSET, 'none', UNSET]) {
-    const { logged } = await restart(secret, {}, [])
-    await servesAfter(500)
-    errors.push(logged.filter(({ level }) => level === 'error').length)
-  }
-  expect(errors).toEqual([1, 1, 0, 0])
+  expect(await servesAfter(8_000)).toBe(true)
+  expect(peer.host.status().keys).toBe(1)
 })
 
 it('looks for a member again before it serves, once its secret is corrected', async () => {
@@ -178,7 +151,6 @@ it('looks for a member again before it serves, once its secret is corrected', as
 })
 
 it.each([
-  ['has lost its secret', UNSET, false],
   ['has a changed secret', NEW, false],
   ['has its former secret', OLD, true],
 ])('gives a slow seed the join timeout only if it may be wrong: it %s', async (_, secret, servesEarly) => {
@@ -196,13 +168,13 @@ it('does not wait longer with a changed secret if its seeds are down', async () 
 })
 
 it.each([
-  ['a secret and now has no setting', OLD, UNSET, 1],
-  ['a secret and now has `none`', OLD, 'none', 0],
-  ['`none` beside its secret', `${OLD} none`, UNSET, 0],
-  ['no secret', UNSET, UNSET, 0],
-])('logs an error only for a lost secret: it had %s', async (_, former, present, errors) => {
+  ['a secret and now has no setting', OLD, UNSET, false],
+  ['a secret and now has `none`', OLD, 'none', true],
+  ['`none` beside its secret', `${OLD} none`, UNSET, true],
+  ['no secret', UNSET, UNSET, true],
+])('refuses to start only without the secret that it demanded: it had %s', async (_, former, present, serves) => {
   const { restart, servesAfter } = await stoppedNode(former)
-  const { logged } = await restart(present, {}, [])
-  expect(await servesAfter(500)).toBe(true)
-  expect(logged.filter(({ level }) => level === 'error')).toHaveLength(errors)
+  const { host } = await restart(present, {}, [])
+  expect(await servesAfter(500)).toBe(serves)
+  expect(host.isListening).toBe(serves)
 })

@@ -83,7 +83,16 @@ it('warns that it cannot compare a member that only dials out', async () => {
 
 itNeeds('signals')('does not spend the time of converged on a frozen member', async () => {
   const cluster = await startProcesses({ nodes: 2 })
-  const frozen = spawnHearsay(['serve', '--name', 'frozen', '--listen', '127.0.0.1:0', '--seeds', cluster.urls.join()])
+  const frozen = spawnHearsay([
+    'serve',
+    '--in-memory',
+    '--name',
+    'frozen',
+    '--listen',
+    '127.0.0.1:0',
+    '--seeds',
+    cluster.urls.join(),
+  ])
   await startClient(await urlOf(frozen.stdout)).put('joined', true, { ack: 'all' })
   frozen.pause()
   // The nodes differ at first, until n2 gets this write.

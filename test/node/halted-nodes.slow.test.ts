@@ -72,11 +72,10 @@ async function stateWhenRefused({ kv }: Started): Promise<string> {
 const priceAt = ({ kv }: Started) => eventually(() => kv.get('price', { timeout: 500 }).catch(() => undefined))
 
 describe.each(['ws', 'wss'])('over %s://', (scheme) => {
-  it('a node waits without its secret, and beside `none` with a wrong one', async () => {
+  it('a node does not start without its secret, and waits with `none`, also beside a wrong secret', async () => {
     const { start } = await securedCluster(scheme, 2)
-    const open = await start(1, {})
-    expect(await stateWhenRefused(open)).toBe('joining')
-    expect(open.child.stderr.text).toContain('has used its data folder with a secret')
+    await (await start(1, {})).child.stderr.until(/was last used with a secret/)
+    expect(await stateWhenRefused(await start(1, { secret: 'none' }))).toBe('joining')
     expect(await stateWhenRefused(await start(1, { secret: `${WRONG},none` }))).toBe('joining')
   })
 
@@ -93,14 +92,6 @@ describe.each(['ws', 'wss'])('over %s://', (scheme) => {
     expect(await priceAt(await start(1, { secret: RIGHT }))).toBe(3)
     expect(await priceAt(await start(1, { secret: RIGHT, main }))).toBe(3)
   })
-})
-
-it('a node that serves without its secret gets no link from members that dial it over wss://', async () => {
-  const { start } = await securedCluster('wss', 2)
-  const open = await start(1, { seeds: '127.0.0.1:1' })
-  expect(await priceAt(open)).toBe(3)
-  await open.child.stderr.until(/Refused a link to a node that could not authenticate/)
-  await expect(open.kv.put('role', 'admin', { ack: 2, timeout: 500 })).rejects.toThrow()
 })
 
 // The seeds have only a second to refuse this node, which a pause of the machine can use up.

@@ -1,7 +1,7 @@
 /** A node reports the usual mistakes of a first deployment, and says what to do. */
 
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
@@ -28,6 +28,11 @@ describe('a data folder', () => {
     expect(await warningsOfStart({ dataDir: join(project(), path) })).toContain(`is inside ${path.split('/')[0]},`)
   })
 
+  it('in a build output is refused if its path is relative', async () => {
+    const dataDir = relative('.', join(project(), '.next/standalone/data'))
+    await expect(startNode({ dataDir })).rejects.toThrow(/is inside \.next, .* absolute path/)
+  })
+
   it.each(['data', 'volumes/build/data'])('in %s causes none', async (path) => {
     expect(await warningsOfStart({ dataDir: join(project(), path) })).not.toContain('is inside')
   })
@@ -36,7 +41,7 @@ describe('a data folder', () => {
     const output = join(project(), 'dist')
     mkdirSync(output)
     symlinkSync(scratchFolder(), join(output, 'data'), 'junction')
-    expect(await warningsOfStart({ dataDir: join(output, 'data') })).not.toContain('is inside')
+    expect(await warningsOfStart({ dataDir: relative('.', join(output, 'data')) })).not.toContain('is inside')
   })
 })
 

@@ -127,7 +127,7 @@ it('the command under Bun dials and accepts links with a secret', async () => {
   const server = startUnder(
     'bun',
     [],
-    [...SERVE, '--name', 'a', '--secret-file', 'secret', '--seeds', peer.url],
+    [...SERVE, '--in-memory', '--name', 'a', '--secret-file', 'secret', '--seeds', peer.url],
     folder,
   )
   const [, url = ''] = await server.until(SERVING_AT)

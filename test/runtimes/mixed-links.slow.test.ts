@@ -54,7 +54,18 @@ describe.each(PAIRS)('a hub on $hub and a shop on $shop, over $scheme (secret: $
     const trust = scheme === 'wss' ? { NODE_EXTRA_CA_CERTS: writeCertificates(folder) } : undefined
     const env = { HEARSAY_SECRET: secret ?? 'none', ...trust }
     const serve = async (name: 'hub' | 'shop', flags: readonly string[]) => {
-      const args = [PROGRAM, 'serve', '--name', name, '--listen', '127.0.0.1:0', '--log-format', 'text', ...flags]
+      const args = [
+        PROGRAM,
+        'serve',
+        '--in-memory',
+        '--name',
+        name,
+        '--listen',
+        '127.0.0.1:0',
+        '--log-format',
+        'text',
+        ...flags,
+      ]
       const program = startUnder(pair[name], ['--allow-all'], args, folder, env)
       const [, port] = await program.until(/of cluster hearsay at wss?:[^,]+:(\d+)/)
       return { program, port }

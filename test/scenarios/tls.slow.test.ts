@@ -38,7 +38,7 @@ it('links nodes by a certificate and the secret, and no output shows the secret'
   const seed = `wss://localhost:${aPort}`
   const settings = { HEARSAY_TLS_CERT: tlsCert, HEARSAY_TLS_KEY: tlsKey, HEARSAY_SECRET: SECRET }
   const flags = ['--name', 'a', '--listen', `127.0.0.1:${aPort}`, '--advertise', seed, '--log-level', 'debug']
-  const a = spawnHearsay(['serve', ...flags], { ...settings, NODE_EXTRA_CA_CERTS: tlsCert })
+  const a = spawnHearsay(['serve', '--in-memory', ...flags], { ...settings, NODE_EXTRA_CA_CERTS: tlsCert })
   await urlOf(a)
   const logged: unknown[] = []
   const log = (...line: unknown[]): void => void logged.push(line)

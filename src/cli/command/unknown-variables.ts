@@ -1,6 +1,6 @@
 /**
  * Finds environment variables that look like mistakes, such as HEARSAY_DATADIR for HEARSAY_DATA_DIR. Without a warning,
- * a node with that typo would silently keep its data only in memory. They are not errors, because other programs may
+ * a node with that typo would silently keep its data in another folder. They are not errors, because other programs may
  * set such variables.
  */
 

@@ -41,7 +41,7 @@ export interface WriteOptions extends CallOptions {
   /**
    * The number of members that must have the write on disk before the call resolves, including the node that accepts
    * it: a positive integer, `'majority'` or `'all'`. The last two count all members that the node knows, including
-   * unreachable ones. Default 1.
+   * unreachable ones. A member without a data folder counts once it has the write in memory. Default 1.
    *
    * If `timeout` (default 10,000 ms) passes first, the call fails with `ERR_NOT_ACKNOWLEDGED`, and the error's `acks`
    * is the number of members that had the write. The write is not rolled back, and continues to replicate.

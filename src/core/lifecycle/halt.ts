@@ -35,7 +35,6 @@ export class Halt {
   /** Whether the setting has changed, so that a slow refusal must arrive before the node serves. */
   get awaitsRefusal(): boolean {
     const { seeds, options } = this.#context
-    if (this.#secret.isLost) return true
     return this.#secret.isNew && !isDialOnly(options) && seeds.hasUnanswered
   }
 
@@ -44,14 +43,7 @@ export class Halt {
    * certificate and dial it. Their link would end its wait, and carry the writes of strangers.
    */
   get checksProofs(): boolean {
-    if (this.#secret.isLost) return true
     if (this.#isServing() || !this.#secret.isOpen) return false
-    return this.#context.seeds.hasUnanswered || this.#lacksSecret
-  }
-
-  /** Whether the node accepts no links, since anybody could start a peer that copies its data and ends its wait. */
-  get refusesPeers(): boolean {
-    if (this.#isServing() || !this.#secret.isLost) return false
     return this.#context.seeds.hasUnanswered || this.#lacksSecret
   }
 

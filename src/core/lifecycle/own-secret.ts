@@ -29,7 +29,7 @@ export class OwnSecret {
     return this.#demandedId === undefined
   }
 
-  /** Whether the node used to demand a secret, and now has no setting at all. */
+  /** Whether the node used to demand a secret, and now has no setting at all. It must then not start. */
   get isLost(): boolean {
     return this.isUnset && this.#notedId !== undefined
   }
@@ -40,13 +40,10 @@ export class OwnSecret {
     return !this.isOpen && !secrets.some(({ id }) => id === this.#notedId)
   }
 
-  /**
-   * Only a serving node may call this, because a second start with a wrong secret must find the same note as the first.
-   * A lost secret stays in the note until an operator sets a secret or `none`.
-   */
+  /** Only a serving node may call this, because a second start with a wrong secret must find the same note as the first. */
   note(): void {
     const id = this.#demandedId
-    if (id === this.#notedId || this.isLost) return
+    if (id === this.#notedId) return
     this.#notedId = id
     this.#context.effects.append({ kind: 'secret', id })
   }

@@ -49,9 +49,6 @@ const TRANSITIONS: Transitions<Phase> = {
   ready: [],
 }
 
-const SECRET_IS_LOST =
-  'This node has used its data folder with a secret, and now has none. Unless a seed refuses it, it serves its data to everybody. Set the secret again, or HEARSAY_SECRET=none if this is intended'
-
 interface Parts {
   readonly antiEntropy: AntiEntropy
   readonly revocationExchange: RevocationExchange
@@ -170,7 +167,6 @@ export class Startup {
     for (const fact of salvagedEntries.memberRecords.splice(0)) effects.append(fact)
     // A backup of another node, or the log of an older version, has no cuts for the runs that have ended.
     membership.forgetting.endedCuts.noteCopy(state.coverage.versionVector.toEntries())
-    if (this.ownSecret.isLost) effects.log('error', {}, SECRET_IS_LOST)
     this.ensureFounders()
     voting.election.start(now)
   }

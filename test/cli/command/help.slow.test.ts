@@ -74,7 +74,7 @@ describe('help', () => {
 
   it('shows the defaults of the library', async () => {
     const serve = VERBS.find(({ name }) => name === 'serve')
-    const { json, ...settings } = resolveFlags(serve?.flags ?? {}, {}, {})
+    const { json, inMemory, ...settings } = resolveFlags(serve?.flags ?? {}, {}, {})
     expect(settings).toEqual(Object.fromEntries(Object.entries(NODE_SETTINGS).map(([name, s]) => [name, s.default])))
     expect(await helpOf('get')).toContain(`[default: ${TIMEOUT_MS_DEFAULT}]`)
   })
