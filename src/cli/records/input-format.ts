@@ -41,8 +41,7 @@ export async function* readRecords(
     if (first.number > TITLE_LINES_MAX || (isWanted && first.text.length > TITLE_CHARS_MAX)) break
     if (isWanted) title.push(first)
     named ??= letter
-    // A space keeps a carriage return before this line and a line feed after it from merging into one line end.
-    head[first.number - 1] = { ...first, text: ' ' }
+    head[first.number - 1] = { ...first, text: '' }
     ;[first, second] = await readHead(lines, head)
   }
   if (first === undefined) return

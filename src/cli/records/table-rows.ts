@@ -14,7 +14,7 @@ import { invalidArgument } from '../../core/errors.ts'
 import { untypedJson } from '../terminal/value-form.ts'
 import { matchListed, matchName } from './field-name.ts'
 import type { RecordForm } from './import-record.ts'
-import { LINE_END, type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
+import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
 import { toMergedType } from './merged-record.ts'
 import { Spool } from './spool.ts'
 import { type ColumnRole, quotingOf, SHORTENED, TableColumn } from './table-column.ts'
@@ -29,7 +29,7 @@ const OPEN_QUOTE = 'a quote in this row does not close, or a quoted cell has quo
 const LINES_PER_TURN = 500
 
 const PARSER = {
-  record_delimiter: ['\r\n', '\n', '\r'],
+  record_delimiter: ['\r\n', '\n'],
   relax_column_count: true,
   relax_quotes: true,
   raw: true,
@@ -76,6 +76,7 @@ export async function* readTable(
   typedForm: RecordForm,
   earlierNotes: readonly string[],
 ): AsyncGenerator<RecordLine> {
+  checkOneLine(header)
   const keyField = typedForm.keyField && matchName(typedForm.keyField, namesIn(header, separator))
   const form = { ...typedForm, keyField }
   const spool = new Spool()
@@ -122,6 +123,13 @@ export async function* readTable(
   }
 }
 
+/** Rows with Macintosh line ends after a title with other line ends would all be read as names of columns. */
+function checkOneLine(header: string): void {
+  const unquoted = header.trim().replace(/"[^"]*(?:"|$)/g, '')
+  if (unquoted.includes('\r'))
+    throw invalidArgument('the table has other line ends than the lines before it; remove those lines')
+}
+
 /**
  * Calls `take` with each non-blank row, and returns the number of the last line. A parse error is passed as a row with
  * a `fault`.
@@ -141,7 +149,7 @@ async function parseRows(
       SPACED_QUOTES.test(cell) && raw.includes(cell) ? cell.trim().slice(1, -1) : cell,
     )
     // A quoted cell may have several lines.
-    const next = number + cells.join().split(LINE_END).length
+    const next = number + cells.join().split('\n').length
     if (record.some((cell) => hasSwallowedRows(cell, raw))) take({ cells: [], quoted: [], number, fault: OPEN_QUOTE })
     else if (cells.some((cell) => cell.trim() !== ''))
       take({ cells, quoted: quotedCells(record, raw, delimiter), number, next })
@@ -150,7 +158,7 @@ async function parseRows(
   }
   const texts = async function* (): AsyncGenerator<string> {
     for await (const line of lines) {
-      yield `${line.after ?? ''}${textOfLine(line)}`
+      yield `${textOfLine(line)}\n`
       // A fast pipe would keep the event loop busy for seconds, and the client would lose its node.
       if (line.number % LINES_PER_TURN === 0) await setImmediate()
     }
@@ -168,7 +176,7 @@ async function parseRows(
 
 /** The parser tolerates stray quotes, so a quote that does not close extends to the next quote in a later row. */
 function hasSwallowedRows(cell: string, raw: string): boolean {
-  return /[\r\n]/.test(cell) && !raw.includes(`"${cell.replaceAll('"', '""')}"`)
+  return cell.includes('\n') && !raw.includes(`"${cell.replaceAll('"', '""')}"`)
 }
 
 function quotedCells(cells: readonly string[], raw: string, delimiter: string): readonly number[] {

@@ -41,12 +41,12 @@ it.each([
   ["Excel's line for the separator", 'sep=;\rkey;value\ra;"b\nc"\r', 3, 'b\nc'],
   ['the doubled carriage returns of Python on Windows', 'key,value\r\r\na,b\r\r\n', 3, 'b'],
   ['line feeds, and a carriage return in a cell', 'key,value\na,"b\rc"\n', 2, 'b\rc'],
-  ['a title between different line ends', '\rsep=;\nkey;value\na;b\n', 4, 'b'],
+  ['line feeds, and a stray carriage return in a cell', 'key,value\na,b\rc\n', 2, 'b\rc'],
   ['JSON with a quote behind a comma', '\r{"key":"a","value":"b,"}\r\n', 2, 'b,'],
 ])('reads an input with %s', async (_, text, line, value) => {
   expect(await recordsOf(text)).toEqual([[line, { key: 'a', value }]])
 })
 
-it('reads a Macintosh table after a title with a different line end', async () => {
-  expect(await recordsOf('Flags\nkey,value\ra,b\r', 1_000, 2)).toEqual([[3, { key: 'a', value: 'b' }]])
+it('refuses a Macintosh table after a title with a different line end', async () => {
+  await expect(recordsOf('Flags\nkey,value,note\ra,b,c\r', 1_000, 2)).rejects.toThrow('other line ends')
 })
