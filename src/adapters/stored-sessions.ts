@@ -179,7 +179,7 @@ export class StoredSessions {
   async #extend(id: string, session: Session, loaded: Lifetime, ifVersion?: Version): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
-    const touched = await this.#store.touch(key, { ...options, ifVersion })
+    const touched = await repeatIfUnknown(() => this.#store.touch(key, { ...options, ifVersion }))
     // A put may replace a change that this node has not seen yet, so only a longer `maxAge` justifies one.
     if (touched === undefined || !hasLongerMaxAge(session, loaded)) return
     const found = await this.find(id)
@@ -227,13 +227,8 @@ export class StoredSessions {
   }
 
   /** For logouts and conditional writes, which do no harm if they are applied twice. */
-  async #writeRepeatable(operations: readonly BatchOperation[]): Promise<void> {
-    try {
-      await this.#writeOnce(operations)
-    } catch (error) {
-      if (!isOutcomeUnknown(error)) throw error
-      await this.#writeOnce(operations)
-    }
+  #writeRepeatable(operations: readonly BatchOperation[]): Promise<void> {
+    return repeatIfUnknown(() => this.#writeOnce(operations))
   }
 
   /** Writes, and waits a short time for all members, because the next request may reach any of them. */
@@ -298,6 +293,16 @@ function isSession(entry: StoreEntry<unknown>): entry is StoreEntry<Saved> {
 
 function textOf(entry: FoundEntry): string | undefined {
   return typeof entry === 'object' ? JSON.stringify(entry.value) : entry
+}
+
+/** After a failover, the next node may be unable to tell whether a write was applied. */
+async function repeatIfUnknown<T>(write: () => Promise<T>): Promise<T> {
+  try {
+    return await write()
+  } catch (error) {
+    if (!isOutcomeUnknown(error)) throw error
+    return write()
+  }
 }
 
 function isOutcomeUnknown(error: unknown): boolean {

@@ -15,6 +15,10 @@ function open(store: Pick<Store<unknown>, 'sub'>) {
   const set = promisify(sessions.set.bind(sessions))
   return {
     save: (cart: string) => set('id', { cookie: { originalMaxAge: null }, cart } as SessionData),
+    renew: (maxAgeMs: number) => {
+      const cookie = { originalMaxAge: maxAgeMs, expires: new Date(Date.now() + maxAgeMs) }
+      return promisify(sessions.touch.bind(sessions))('id', { cookie } as SessionData)
+    },
     load: () => promisify(sessions.get.bind(sessions))('id'),
     destroy: () => promisify(sessions.destroy.bind(sessions))('id'),
   }
@@ -38,7 +42,7 @@ describe('after a write with an unknown outcome', () => {
     const store = (await startNode()).sub('session/')
     const sessions = open({ sub: () => store as never })
     await sessions.save('empty')
-    return { ...sessions, batch: vi.spyOn(store, 'batch') }
+    return { ...sessions, batch: vi.spyOn(store, 'batch'), touch: vi.spyOn(store, 'touch') }
   }
 
   it('a lost save is repeated', async () => {
@@ -53,6 +57,13 @@ describe('after a write with an unknown outcome', () => {
     batch.mockRejectedValueOnce(unknown)
     await destroy()
     expect(await load()).toBeNull()
+  })
+
+  it('a renewal is repeated', async () => {
+    const { touch, renew } = await withSession()
+    touch.mockRejectedValueOnce(unknown)
+    await renew(365 * 86_400_000)
+    expect(touch).toHaveBeenCalledTimes(2)
   })
 
   it('the change of another request is kept, and the save fails', async () => {
