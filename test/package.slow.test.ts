@@ -179,12 +179,12 @@ describeTogether('the package', () => {
     })
   })
 
-  it('tells an old Node.js in one sentence that the command needs a newer one', async () => {
-    const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '24.16.0' })`
+  it.each(['24.16.0', '26.0.0'])('tells Node.js %s in one sentence that the command needs a newer one', async (old) => {
+    const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${old}' })`
     expect(await runInPackage(process.execPath, '--import', pretend, COMMAND)).toEqual({
       code: 1,
       stdout: '',
-      stderr: 'hearsay needs Node.js 26 or later, but this is Node.js 24.16.0.\n',
+      stderr: `hearsay needs Node.js 26.1 or later, but this is Node.js ${old}.\n`,
     })
   })
 })

@@ -36,7 +36,7 @@ describeTogether('the package', () => {
     [{ node: '22.6.0', bun: '1' }, 0],
     [{ node: '20.11.1', deno: '2' }, 0],
   ])('ends the check of the runtime %o with %i, as package.json demands', async (versions, code) => {
-    expect(JSON.parse(read('package.json')).engines.node).toBe('>=26')
+    expect(JSON.parse(read('package.json')).engines.node).toBe('>=26.1')
     const pretend = `data:text/javascript,Object.defineProperty(process, 'versions', { value: ${JSON.stringify(versions)} })`
     const check = await runIn(ROOT, process.execPath, '--import', pretend, 'scripts/node-version/check.js')
     expect(check.code).toBe(code)

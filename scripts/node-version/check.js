@@ -4,7 +4,9 @@
  */
 
 const { node, bun, deno } = process.versions
-if (Number.parseInt(node, 10) < 26 && !bun && !deno) {
-  process.stderr.write(`hearsay needs Node.js 26 or later, but this is Node.js ${node}.\n`)
+// 26.0 does not report the block size of a file system.
+const isOld = Number.parseInt(node, 10) < 26 || node.startsWith('26.0.')
+if (isOld && !bun && !deno) {
+  process.stderr.write(`hearsay needs Node.js 26.1 or later, but this is Node.js ${node}.\n`)
   process.exit(1)
 }
