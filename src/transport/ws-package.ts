@@ -16,5 +16,11 @@ export const WebSocketServer: typeof imported.WebSocketServer = ws.WebSocketServ
 
 function loadByPath(): typeof imported {
   const load = createRequire(import.meta.url)
-  return load(dirname(load.resolve('ws/package.json')))
+  try {
+    return load(dirname(load.resolve('ws/package.json')))
+  } catch (cause) {
+    throw new Error('hearsay cannot find its package ws. In a bundle, mark hearsay as external, and install it', {
+      cause,
+    })
+  }
 }

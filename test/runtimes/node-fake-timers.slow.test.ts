@@ -82,11 +82,11 @@ it('with a frozen `process.nextTick`, a declined dial ends and leaves no timer',
   const declined = `
     const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error' })
     const kv = connect(node.url + '/nowhere', { failFast: true })
-    console.log(await kv.get('a').catch(({ code }) => code))
+    console.log(await kv.get('a').catch(({ code, message }) => code + ' ' + message.includes('404')))
     await kv.close()
     await node.close()
     console.log(process.getActiveResourcesInfo().includes('Timeout'))`
-  expect(await outputOf(likeJest('index.js') + declined)).toBe('ERR_UNREACHABLE\nfalse\n')
+  expect(await outputOf(likeJest('index.js') + declined)).toBe('ERR_UNREACHABLE true\nfalse\n')
 })
 
 it.each([
