@@ -2,8 +2,7 @@
 
 import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 
-/** Why a node has not recorded a write. */
-/** `outdatedMember` occurs only in manifests that releases up to 0.9.0 have stored. */
+/** Why a node has not recorded a write. `outdatedMember` occurs only in manifests that releases up to 0.9.0 have stored. */
 export type SkipCause = 'memory' | 'disk' | 'batch' | 'outdatedMember'
 export type RemovalCause = 'dropped' | 'erased'
 

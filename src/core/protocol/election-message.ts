@@ -139,7 +139,6 @@ export interface Recalled {
   /** As in `Promises`; `undefined` if the sender's disk has no voter state. */
   readonly floor: number | undefined
   readonly promised: readonly Promised[]
-  /** Only between nodes with the feature `agree`. */
   readonly agreed?: AgreedFacts | undefined
 }
 
@@ -158,7 +157,7 @@ export interface Nominate {
   readonly seat: number
   /** The cluster has had voters before, which this epoch replaces. */
   readonly isAgain: boolean
-  /** Whether the list is automatic. Set only for receivers with the feature `reconfigure`. */
+  /** Whether the list is automatic. */
   readonly isAutomatic: boolean
 }
 
@@ -278,7 +277,7 @@ export interface Standing {
   readonly seats: Seats
 }
 
-/** Only nodes with the feature `reconfigure` get these. */
+/** The messages with which the voters change. */
 export type ReconfigurationMessage = Invite | Accepted | SnapshotQuery | SnapshotAnswer | Install | Installed | Standing
 
 export type ElectionMessage =

@@ -1,4 +1,4 @@
-/** Encodes the messages of agreed calls. Only nodes whose hello has the feature `agree` get them. */
+/** Encodes the messages of agreed calls. */
 
 import { MEMBERS_MAX } from '../../core/membership/member-table.ts'
 import type { Version } from '../../core/model/entry.ts'
