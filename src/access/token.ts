@@ -87,6 +87,16 @@ export function claimsOf(
   return { cluster: String(aud), beginMs: iat * 1_000, endMs: exp * 1_000 }
 }
 
+/**
+ * A client of 0.9.0 with a `wss://` address signs such a token itself, and also sends it on links that prove the secret.
+ * Only its form is checked, because that client may have a wrong clock, another first secret, or no cluster name.
+ */
+export function isSignedInPlaceOfSecret(text: string): boolean {
+  const { sub, admin, iat, exp } = decoded(text.split('.')[1] ?? '') ?? {}
+  const lastsAnHour = isSeconds(iat) && isSeconds(exp) && Math.round(exp - iat) === 3_600
+  return sub === 'secret' && admin === true && lastsAnHour
+}
+
 export function isTokenName(name: unknown): name is string {
   return typeof name === 'string' && name.length >= 1 && name.length <= NAME_LETTERS_MAX && utf8Length(name) >= 0
 }

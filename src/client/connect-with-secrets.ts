@@ -13,9 +13,11 @@ import { toUrls } from './node-urls.ts'
 /** Each connection authenticates with one of the current secrets. `transport` must have the same `access`. */
 export function connectWith(access: Access, transport: Transport): Connect {
   return (urls, options = {}) => {
+    const ports = { transport, afterTurn: systemTimers.afterTurn, rng: systemRng }
     const needsToken = access.secrets().all.length > 0 && toUrls(urls).some((url) => url.startsWith('wss:'))
-    const token = options.token ?? (needsToken ? () => operatorToken(access.secrets(), options.cluster) : undefined)
-    return connectOver({ transport, afterTurn: systemTimers.afterTurn, rng: systemRng })(urls, { ...options, token })
+    if (options.token !== undefined || !needsToken) return connectOver(ports)(urls, options)
+    const token = (): string => operatorToken(access.secrets(), options.cluster)
+    return connectOver({ ...ports, isTokenOnlyForWss: true })(urls, { ...options, token })
   }
 }
 

@@ -123,6 +123,8 @@ export interface Link {
   readonly secretId?: string | undefined
   /** Whether the node at the other end accepts tokens; known once the link is open. */
   readonly takesToken?: boolean | undefined
+  /** The dial has offered a secret, and has fallen back to plaintext. No token may be sent over this link. */
+  readonly refusesToken?: boolean | undefined
   /** The web page that opened this link, if a browser did. */
   readonly page?: WebPage | undefined
   /** Why the link has failed, if an error code or an HTTP status says so. Known before `closed`. */

@@ -25,7 +25,6 @@ export function connectToNodes<V>(
   if (typeof options !== 'object' || options === null)
     throw invalidArgument("options must be an object; several nodes form an array, as in connect(['n1', 'n2'])")
   const { secret, ...others } = options
-  // With the secret, a token would have all rights.
   const hasCredentials = 'secret' in options || 'token' in options
   const network = createWsTransport(CLIENT_LINK, accessOf(hasCredentials ? { secret } : (places[0]?.options ?? {})))
   const transport: Transport = {

@@ -1,5 +1,5 @@
 /**
- * Authenticates and authorizes a client, by its token or by the secret of its link, unless the node is open to all. The
+ * Authenticates and authorizes a client, by its token or else by the secret of its link, unless the node is open to all. The
  * session repeats the check periodically, since tokens expire, names are revoked, and the secrets of the node change.
  */
 
@@ -8,7 +8,7 @@ import { type PageRule, refusalOfPage } from '../access/pages.ts'
 import { isRevoked, revokedUntil } from '../access/revocation.ts'
 import { AGREED_READ, ALL_RIGHTS, NO_RIGHTS, notAllowed, type Rights } from '../access/rights.ts'
 import { accepts } from '../access/secret.ts'
-import { checkToken, shortNameOf, type Token } from '../access/token.ts'
+import { checkToken, isSignedInPlaceOfSecret, shortNameOf, type Token } from '../access/token.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Clock, Link, Logger } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'
@@ -22,6 +22,7 @@ export const TIMER_MS_MAX: number = 2 ** 31 - 1
 const AHEAD_MS_MAX = 1_000
 /** The calls that send these variants of a request. */
 const CALL_NAMES: Partial<Record<Request['kind'], string>> = { watchChanges: 'watch', typedScan: 'scan' }
+const TOKEN_BESIDE_SECRET = '; to use the rights of the secret, omit the token (HEARSAY_TOKEN)'
 
 interface SessionAccessOptions {
   readonly api: HostApi
@@ -64,8 +65,11 @@ export class SessionAccess {
     this.namespace = ''
     this.#isEarly = api.notReady !== undefined
     this.#revocationChanges = api.revocations.changes
-    // The secret allows everything, whatever token comes with it.
-    if (text === undefined || secrets.all.length === 0 || this.#hasSecret()) {
+    const hasSecret = this.#hasSecret()
+    // A token does not save a link whose secret has been removed, because that secret may have leaked.
+    const hasLostSecret = link.secretId !== undefined && !hasSecret
+    const usesToken = text !== undefined && secrets.all.length > 0 && !(hasSecret && isSignedInPlaceOfSecret(text))
+    if (!usesToken || hasLostSecret) {
       const refusal = this.#refusalWithoutToken()
       if (refusal === undefined) this.#rights = ALL_RIGHTS
       return refusal
@@ -74,13 +78,13 @@ export class SessionAccess {
     const reason = 'refused' in checked ? checked.refused : this.#refusalOf(checked.token)
     if (reason !== undefined || 'refused' in checked) {
       logger.debug({ client: link.remote, reason }, 'Refused a token')
-      return `the token is not valid here: ${reason}`
+      return `the token is not valid here: ${reason}${this.#advice}`
     }
     this.#token = checked.token
     this.#rights = checked.token
     // The namespace must be equal on all nodes with a secret, even while `none` is listed, because a client may retry a
-    // write on any of them.
-    this.namespace = `${shortNameOf(checked.token)}:`
+    // write on any of them. On a link with the secret it stays empty, as on nodes of 0.9.0.
+    if (!hasSecret) this.namespace = `${shortNameOf(checked.token)}:`
     if (!this.#isClosed) api.revocations.listeners.add(this.#options.changed)
     return undefined
   }
@@ -127,8 +131,8 @@ export class SessionAccess {
     const isHousekeeping = right === 'none' && isAnsweredAlways
     if (notReady !== undefined && !isHousekeeping) throw notReady
     if (allows(this.rights, request)) return
-    if (request.kind === 'getAgreed') throw notAllowed(AGREED_READ)
-    throw notAllowed(`this request: ${CALL_NAMES[request.kind] ?? request.kind}`)
+    if (request.kind === 'getAgreed') throw notAllowed(AGREED_READ + this.#advice)
+    throw notAllowed(`this request: ${CALL_NAMES[request.kind] ?? request.kind}${this.#advice}`)
   }
 
   /** How far the client may advance the node's clock; `undefined` selects the host's default. */
@@ -153,6 +157,11 @@ export class SessionAccess {
     this.#unsubscribe?.()
     this.#isClosed = true
     this.#options.api.revocations.listeners.delete(this.#options.changed)
+  }
+
+  /** Ends the message of a refusal that the token has caused. */
+  get #advice(): string {
+    return this.#hasSecret() ? TOKEN_BESIDE_SECRET : ''
   }
 
   #hasSecret(): boolean {

@@ -33,7 +33,6 @@ it.each<Slip>([
   ['await it first', (kv) => kv.batch(Array(101).fill({ ...put('a'), value: { users: [Promise.resolve(1)] } }))],
   ['write all keys', (kv) => kv.token({ name: 'a', write: '' })],
   ['omit admin', (kv) => kv.sub('a/').token({ name: 'a', admin: true })],
-  ['ignores the token', (kv) => startClient(kv.url, { secret, token: 'a' })],
   ['conflicts ignores the option key', (kv) => kv.conflicts({ key: 'a' })],
   ['backup ignores the option prefix', (kv) => kv.backup({ prefix: 'a' })],
   ['pass it to Keyv', (kv) => new KeyvHearsay(kv, wrong({ ttl: 1 }))],

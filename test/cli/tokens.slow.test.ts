@@ -101,6 +101,20 @@ describe('`hearsay token`', () => {
     expect(await cli('token --name ada --write rooms/1/', shop)).toMatchObject(refused)
   })
 
+  it('signs with the secret beside an expired token, and says so', async () => {
+    const past = { cluster: 'prod', secrets: readSecrets(SECRET, 'secret'), nowMs: 1_000 }
+    const env = { ...OPERATOR, HEARSAY_TOKEN: issueToken('{"name":"shop","read":["a"]}', undefined, past) }
+    expect(await cli('get a', env)).toEqual(ends(5, /has expired.*omit the token \(HEARSAY_TOKEN\)/))
+    const renewed = await cli('token --cluster prod --name shop --write a', env)
+    expect(renewed).toEqual(ends(0, 'HEARSAY_TOKEN does not limit it'))
+    expect(await cli('put a 1', { ...env, HEARSAY_TOKEN: renewed.stdout })).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  it('derives from the token if the only secret is `none`', async () => {
+    const env = { HEARSAY_SECRET: 'none', HEARSAY_TOKEN: await made('--cluster prod --name shop --write rooms/') }
+    expect(await cli('token --name shop/ada --write rooms/1/', env)).toMatchObject({ code: 0, stderr: '' })
+  })
+
   it('requires a name and a right as flags, and ignores the variables of a node', async () => {
     const env = { ...OPERATOR, HEARSAY_NAME: 'n1', HEARSAY_ADMIN: 'true' }
     expect(await run(['token', '--admin'], { env })).toEqual(ends(2, '--name'))

@@ -1,11 +1,11 @@
 /** Nodes and clients of the latest release share a cluster with those of this version. `npm run proof -- upgrade` runs longer. */
 
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LATEST_RELEASE } from '../../scripts/proof/release.ts'
 import { type Client, connect, type Store } from '../../src/client/index.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
 import { atEnd } from '../support/cleanup.ts'
-import { QUIET, startNode } from '../support/nodes.ts'
+import { QUIET, startClient, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 const released = useRelease(LATEST_RELEASE)
@@ -79,4 +79,47 @@ it('stays whole while it gets a secret, and then refuses a released client that 
   const after = await old.put('k', 1)
   expect(await Promise.all([changing, closed].map((node) => node.get('k', { after })))).toEqual([1, 1])
   await expect(program.get('k')).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
+})
+
+describe('a client with the secret', () => {
+  const secret = 'S'.repeat(40)
+  const NOT_ALLOWED = { code: 'ERR_NOT_ALLOWED' }
+
+  async function startPair() {
+    const old = await released().createNode({ ...QUIET, name: 'old', cluster: 'prod', secret })
+    atEnd(() => old.close())
+    const present = await startNode({ name: 'present', cluster: 'prod', seeds: [old.url], secret })
+    return { old, present, token: await present.token({ name: 'job', write: 'jobs/' }) }
+  }
+
+  it('and a token refuses a released node, which would ignore the token', async () => {
+    const { old, token } = await startPair()
+    const call = startClient(old.url, { secret, token }).put('orders/1', 1)
+    await expect(call).rejects.toMatchObject({ ...NOT_ALLOWED, message: expect.stringContaining('ignores a token') })
+    expect(await old.has('orders/1')).toBe(false)
+  })
+
+  it('and a token moves on to an upgraded node', async () => {
+    const { old, present, token } = await startPair()
+    const kv = startClient([old.url, present.url], { secret, token })
+    await kv.put('jobs/1', 1)
+    expect(kv.node).toBe('present')
+  })
+
+  it('and a token is limited by an upgraded node, even if the client is a released one', async () => {
+    const { present, token } = await startPair()
+    const kv = released().connect(present.url, { secret, token, discover: false })
+    atEnd(() => kv.close())
+    await kv.put('jobs/1', 1)
+    await expect(kv.put('orders/1', 1)).rejects.toMatchObject(NOT_ALLOWED)
+  })
+
+  it('keeps all rights across versions, although a wss:// address makes it sign a token for the wrong cluster', async () => {
+    const { old, present } = await startPair()
+    const urlsOf = ({ url }: HearsayNode): string[] => [url, url.replace('ws:', 'wss:')]
+    const kv = released().connect(urlsOf(present), { secret, discover: false })
+    atEnd(() => kv.close())
+    for (const client of [kv, startClient(urlsOf(old), { secret, discover: false })])
+      await expect(client.token({ name: 'anybody', admin: true, ttl: 86_400_000 })).resolves.toMatch(/^eyJ/)
+  })
 })

@@ -235,6 +235,78 @@ describe('a token', () => {
   })
 })
 
+describe('a token on a link that has proved the secret', () => {
+  const ID = SECRETS.all[1]?.id
+  const OTHER = readSecrets('X'.repeat(40), 'secret')
+  const OWN = { name: 'secret', admin: true }
+  const revocation = (name: string) => liveEntry(REVOKED_PREFIX + name, 5, PEER_ORIGIN, Buffer.from(`${NOW}`))
+
+  describe.each([TEXTS.join(), `${TEXTS.join()},none`])('of the secrets %#', (text) => {
+    const secrets = readSecrets(text, 'secret')
+
+    it.each(['shop', 'secret'])('limits the client named %s', async (name) => {
+      const { ask } = await enter(aNode(secrets), tokenFor({ name, read: ['a'] }), ID)
+      expect(await ask(get(1, 'a'), get(2, 'b'))).toEqual(['entry', 'ERR_NOT_ALLOWED'])
+    })
+
+    it.each([
+      ['is empty', ''],
+      ['is malformed', 'a.b.c'],
+      ['has expired', tokenFor({ admin: true, issuedAt: NOW - 3_600, expiresAt: NOW })],
+      ['has expired, and only has the name `secret`', tokenFor({ ...OWN, issuedAt: NOW - 60, expiresAt: NOW })],
+      ['has another signer', tokenFor({ admin: true }, OTHER)],
+    ])('is refused with advice if it %s', async (_, token) => {
+      const { received } = await enter(aNode(secrets), token, ID)
+      expect(received).toMatchObject([{ code: 'ERR_NOT_ALLOWED', message: expect.stringContaining('omit the token') }])
+    })
+  })
+
+  it('issues only narrower tokens', async () => {
+    const { ask } = await enter(aNode(), tokenFor({ read: ['a'] }), ID)
+    const wish = JSON.stringify({ name: 'shop/ada', read: ['b'] })
+    expect(await ask({ kind: 'token', id: 4, wish })).toEqual(['ERR_NOT_ALLOWED'])
+  })
+
+  it('ends its session when it is revoked', async () => {
+    const node = aNode()
+    const { closed } = await enter(node, tokenFor({}), ID)
+    node.host.merge([revocation('shop')])
+    await node.time.settle()
+    expect(closed).toHaveLength(1)
+  })
+
+  it('ends its session when the secret of the link is removed', async () => {
+    const node = aNode()
+    const { closed } = await enter(node, tokenFor({}), ID)
+    await node.replace(readSecrets(`${TEXTS[0]} none`, 'secret'))
+    expect(closed).toHaveLength(1)
+  })
+
+  it('is no part of the idempotency keys, so a node recognizes the retry of a write that a node of 0.9.0 has applied', async () => {
+    const node = aNode()
+    await (await enter(node, tokenFor({ write: [''] }), ID)).ask(put(2, 'a'))
+    expect([...node.host.idempotencyKeys.keys()]).toEqual(['me/2'])
+  })
+
+  it.each([
+    ['a clock that is behind', tokenFor({ ...OWN, issuedAt: NOW - 7_200, expiresAt: NOW - 3_600 })],
+    ['a clock that is ahead', tokenFor({ ...OWN, issuedAt: NOW + 7_200, expiresAt: NOW + 10_800 })],
+    ['a first secret that the node lacks', tokenFor(OWN, OTHER)],
+    ['a revoked name', tokenFor(OWN)],
+  ])('keeps all rights for hours if a client of 0.9.0 has signed it, with %s', async (_, token) => {
+    const node = aNode()
+    node.host.merge([revocation('secret')])
+    const { ask } = await enter(node, token, ID)
+    node.time.nowMs += 7_200_000
+    await node.replace(SECRETS)
+    expect(await ask(put(2, 'hearsay/revoked/shop'))).toEqual(['written'])
+  })
+
+  it('is verified in that form too, if the link has proved nothing', async () => {
+    expect((await enter(aNode(), tokenFor(OWN, OTHER))).closed).toHaveLength(1)
+  })
+})
+
 describe('a revocation', () => {
   const revoke = (name: string, at: unknown = NOW) =>
     liveEntry(REVOKED_PREFIX + name, 5, PEER_ORIGIN, new TextEncoder().encode(JSON.stringify(at)))

@@ -26,7 +26,7 @@ interface FlagInput {
 export function inputWarnings(call: Invocation): readonly string[] {
   const checks = [emptyValue, repeatedFlag, splitPrefixes, patternsInFlag]
   const ofFlags = flagInputs(call).flatMap((input) => checks.flatMap((check) => check(input)))
-  return [...ofFlags, ...patternInOperand(call), ...overriddenFlags(call), ...tokenBesideSecret(call)]
+  return [...ofFlags, ...patternInOperand(call), ...overriddenFlags(call)]
 }
 
 function flagInputs({ verb, given, env, isAtPrompt }: Invocation): readonly FlagInput[] {
@@ -83,14 +83,4 @@ function overriddenFlags({ verb, given, args }: Invocation): readonly string[] {
     if (winner === undefined || !given[flagName(name)]) return []
     return `--${flagName(name)} has no effect with --${flagName(winner)}`
   })
-}
-
-/** Over `ws://` the link proves the secret, which allows everything. `hearsay token` signs with it at any address. */
-function tokenBesideSecret({ verb, args, isAtPrompt }: Invocation): readonly string[] {
-  const hasSecret = args.secretFile !== undefined || (args.secret ?? 'none') !== 'none'
-  if (args.token === undefined || !hasSecret || isAtPrompt) return []
-  const usesCertificates = [args.url].flat().every((url) => /^(wss|https):/i.test(String(url)))
-  if (usesCertificates && verb.name !== 'token') return []
-  const secret = envName(args.secretFile === undefined ? 'secret' : 'secretFile')
-  return [`HEARSAY_TOKEN is ignored, because the secret allows everything; to use the token, run without ${secret}`]
 }

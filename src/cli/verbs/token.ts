@@ -5,7 +5,7 @@
 
 import { issueToken } from '../../access/delegation.ts'
 import type { Rights } from '../../access/rights.ts'
-import { readSecrets } from '../../access/secret.ts'
+import { readSecrets, type Secrets } from '../../access/secret.ts'
 import { claimsOf } from '../../access/token.ts'
 import { toMs } from '../../client/calls/time-span.ts'
 import type { TokenOptions } from '../../client/store/store.ts'
@@ -14,7 +14,9 @@ import { prefixWords } from '../../diagnosis/key-history.ts'
 import { moment } from '../../diagnosis/words.ts'
 import { givenSecrets } from '../command/remote-flags.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
+import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
+import type { AccessArgs } from '../io/io.ts'
 import { plain } from '../terminal/style.ts'
 
 const LONGEST_MS = 400 * 86_400_000
@@ -23,7 +25,7 @@ export const token: Verb = defineVerb({
   name: 'token',
   summary: 'Create an access token for some of the keys.',
   details:
-    'Prints an access token for a program or person that should not have the secret of the cluster. Programs pass it to `connect` as `token`, and commands read it from HEARSAY_TOKEN. `hearsay revoke` revokes tokens before they expire.\n\nWith the secret in HEARSAY_SECRET_FILE or HEARSAY_SECRET, this command does not contact a node. With a token in HEARSAY_TOKEN, it asks a node to derive a narrower token. The new name must be under the current one, such as shop/ada under shop, and the new token cannot have more rights or expire later.',
+    'Prints an access token for a program or person that should not have the secret of the cluster. Programs pass it to `connect` as `token`, and commands read it from HEARSAY_TOKEN. `hearsay revoke` revokes tokens before they expire.\n\nWith the secret in HEARSAY_SECRET_FILE or HEARSAY_SECRET, this command signs the token itself, whatever HEARSAY_TOKEN allows. With only a token in HEARSAY_TOKEN, it asks a node to derive a narrower token. The new name must be under the current one, such as shop/ada under shop, and the new token cannot have more rights or expire later.',
   flags: {
     name: {
       type: 'string',
@@ -81,13 +83,13 @@ export const token: Verb = defineVerb({
     // `--status --read ''` is the usual token for a viewer of the dashboard.
     if (read.includes('') && !status) io.warn('--read is empty, so the token may read all keys')
     const rights: TokenOptions = { name, read, write, status, admin, ttl: lifetime.ms }
-    const secrets = givenSecrets(args)
+    const secrets = signingSecrets(args, io)
     const made =
       secrets === undefined
         ? await (await clientOf(args, io)).token(rights)
         : issueToken(JSON.stringify(rights), undefined, {
             cluster: args.cluster || CLUSTER_DEFAULT,
-            secrets: readSecrets(secrets, 'HEARSAY_SECRET'),
+            secrets,
             nowMs: Date.now(),
           })
     const { cluster = '', endMs = 0 } = claimsOf(made) ?? {}
@@ -97,6 +99,18 @@ export const token: Verb = defineVerb({
     io.tell(plain(`the holder may ${rightsWords(args)}`))
   },
 })
+
+/** The secret signs even beside a token, so that a shell can replace its expired one. `undefined` means to ask a node. */
+function signingSecrets(args: AccessArgs, io: VerbIo): Secrets | undefined {
+  const text = givenSecrets(args)
+  if (text === undefined) return undefined
+  const secrets = readSecrets(text, 'HEARSAY_SECRET')
+  if (args.token === undefined) return secrets
+  if (secrets.all.length === 0) return undefined
+  const variable = args.secretFile === undefined ? 'HEARSAY_SECRET' : 'HEARSAY_SECRET_FILE'
+  io.warn(`the secret signs this token, so HEARSAY_TOKEN does not limit it; to derive it, run without ${variable}`)
+  return secrets
+}
 
 function rightsWords({ read, write, status, admin }: Omit<Rights, 'name'>): string {
   if (admin) return 'do everything'

@@ -45,6 +45,8 @@ export interface SearchOptions {
   readonly isSequential?: boolean
   /** Sent to nodes that read tokens. A function is called before every connection, but not for every failed dial. */
   readonly token?: TokenSource | undefined
+  /** The token only proves the secret, which a link to a `ws://` address does by itself. */
+  readonly isTokenOnlyForWss?: boolean
   readonly timers: Timers
   readonly clock: Clock
   readonly rng: Rng

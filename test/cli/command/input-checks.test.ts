@@ -96,8 +96,6 @@ describe('a command', () => {
     ['revert *', 'give the text with which the keys begin'],
     ['ls --values --null', '--values has no effect with --null'],
     ['status --all --verbose', '--verbose has no effect'],
-    ['SECRET=s TOKEN=t del k', 'HEARSAY_TOKEN is ignored'],
-    ['SECRET=s TOKEN=t token --url wss://a', 'HEARSAY_TOKEN is ignored'],
   ])('gets one warning: %s', async (line, words) => {
     expect(await warningsOf(line)).toEqual([expect.stringContaining(words)])
   })
@@ -114,8 +112,7 @@ describe('a command', () => {
     'PREFIX=a history b --erase',
     'NAME=n1 DATA_DIR=d TIMEOUT=5s elect job true',
     'URL= get k --url a:1',
-    'SECRET=none TOKEN=t get k',
-    'SECRET=s TOKEN=t get k --url wss://a',
+    'SECRET=s TOKEN=t del k',
     'token --write a/,b: --read motd',
     'get k --timeout 1s --timeout 2s',
   ])('gets no warning: %s', async (line) => {
