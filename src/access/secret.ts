@@ -10,6 +10,8 @@ import type { AccessReport } from '../core/protocol/report.ts'
 const SECRET = /^[A-Za-z0-9_-]{32,1024}$/
 /** This word in the list admits connections without a secret, while a cluster is migrating to its first one. */
 const NONE = 'none'
+/** A `#` within a word begins no comment, because that would silently shorten a password. */
+const COMMENT = /(?<![^\s,])#[^\n]*/g
 const SECRET_BYTES = 32
 const ID_BYTES = 4
 /** The ids of all secrets must fit into the hint of a TLS handshake, which has at most 128 bytes. */
@@ -83,11 +85,14 @@ export function accepts({ all, acceptsNone }: Secrets, secretId: string | undefi
 }
 
 /**
- * Parses secrets separated by whitespace or commas. Invalid text causes an `ERR_INVALID_ARGUMENT` that mentions
- * `option` as its source. The error never quotes the text.
+ * Parses secrets separated by whitespace or commas, and skips comments from `#` to the end of the line. Invalid text
+ * causes an `ERR_INVALID_ARGUMENT` that mentions `option` as its source. The error never quotes the text.
  */
 export function readSecrets(text: string, option: string): Secrets {
-  const words = text.split(/[\s,]+/).filter((word) => word !== '')
+  const words = text
+    .replace(COMMENT, '')
+    .split(/[\s,]+/)
+    .filter((word) => word !== '')
   const all: Secret[] = []
   for (const [at, word] of words.entries()) {
     if (word === NONE) continue

@@ -40,7 +40,7 @@ export function checkRejectedFiles(inspections: readonly NodeInspection[]): read
       const correction =
         file === 'certificate'
           ? 'install the certificate with its key'
-          : 'make sure that the file exists, and contains only secrets'
+          : 'make sure that the file exists, and contains at least one secret, and otherwise only # comments'
       const advice = `do not restart ${name}, because it would not start; ${correction}, and the node reloads it within seconds`
       return findingsOf(file === 'certificate' ? 'tls' : 'access')(
         'warn',

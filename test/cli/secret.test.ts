@@ -50,9 +50,11 @@ describe('a verb', () => {
       run(['get', 'k', '--url', node.url, ...flags], { env })
     const answers = [
       await get({ HEARSAY_SECRET: S }),
+      await get({ HEARSAY_SECRET: `${S} # since May` }),
       await get({ HEARSAY_SECRET: ` "${T},${S}"\r` }),
       await get({ HEARSAY_SECRET_FILE: secretFile(`\ufeff${S}\r\n`) }),
       await get({}, '--secret-file', secretFile(S)),
+      await get({}, '--secret-file', secretFile(`# production\n${S} # since May\n`)),
     ]
     expect(answers).toEqual(answers.map(() => ({ code: 0, stdout: '1\n', stderr: '' })))
     for (const env of [{}, { HEARSAY_SECRET: T }])

@@ -66,6 +66,14 @@ describe('the secret file', () => {
     expect(idsOf(access)).toEqual([t])
   })
 
+  it('loses a secret that is commented out', async () => {
+    const fixture = new Fixture()
+    const access = await fixture.open({ secretFile: fixture.write('secret', `${S}\n${T}\n`) })
+    fixture.write('secret', `${S}\n# ${T}\n`)
+    await fixture.change()
+    expect(idsOf(access)).toEqual([s])
+  })
+
   itNeeds('symlinks')('is read again after a symbolic link has replaced it', async () => {
     const fixture = new Fixture()
     const secretFile = fixture.write('secret', T)
@@ -110,7 +118,7 @@ describe('the secret file', () => {
     const fixture = new Fixture()
     const access = await fixture.open({ secretFile: fixture.write('secret', `${S}\n${T}\n`) })
     expect(access.rejectedFiles).toBeUndefined()
-    fixture.write('secret', `${S}\n# ${T}\n`)
+    fixture.write('secret', `${S}\n// ${T}\n`)
     await fixture.change()
     expect(access.rejectedFiles).toEqual([{ file: 'secret file', reason: expect.stringContaining('secret 2 must') }])
     expect(JSON.stringify(access.rejectedFiles)).not.toContain(T)

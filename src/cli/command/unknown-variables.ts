@@ -68,7 +68,8 @@ export function shellValues({ flags }: Verb, env: Env): readonly string[] {
     .map(envName)
     .flatMap((name) => {
       const value = env[name] ?? ''
-      if (/\s#[^"']*$/.test(value))
+      // A list of secrets may have comments.
+      if (name !== 'HEARSAY_SECRET' && /\s#[^"']*$/.test(value))
         return `the value of ${name} contains #; if a comment begins there, put it on a line of its own`
       const [, home] = /^["']?(~|\$\{?\w+\}?)\//.exec(value) ?? []
       return home === undefined ? [] : `the value of ${name} begins with ${home}, which only a shell replaces`
