@@ -32,7 +32,6 @@ it.each<Slip>([
   // A process that has written many values searches only a sample.
   ['await it first', (kv) => kv.batch(Array(101).fill({ ...put('a'), value: { users: [Promise.resolve(1)] } }))],
   ['write all keys', (kv) => kv.token({ name: 'a', write: '' })],
-  ['omit admin', (kv) => kv.sub('a/').token({ name: 'a', admin: true })],
   ['conflicts ignores the option key', (kv) => kv.conflicts({ key: 'a' })],
   ['backup ignores the option prefix', (kv) => kv.backup({ prefix: 'a' })],
   ['pass it to Keyv', (kv) => new KeyvHearsay(kv, wrong({ ttl: 1 }))],
@@ -44,6 +43,25 @@ it.each<Slip>([
 ])('warns once: %s', async (words, call) => {
   const node = await startNode({ secret })
   expect(await warningsOf(() => Promise.all([call(node), call(node)]))).toEqual([expect.stringContaining(words)])
+})
+
+it.each<Slip>([
+  ['read', (kv) => kv.token({ name: 'a', admin: true, read: 'a/' })],
+  ['write', (kv) => kv.token({ name: 'a', admin: true, write: ['a/'] })],
+  ['an unset variable', (kv) => kv.token({ name: 'a', admin: true, write: '' })],
+  ['a sub-store', (kv) => kv.sub('a/').token({ name: 'a', admin: true })],
+])('refuses an admin token that seems limited by %s', async (_, call) => {
+  const node = await startNode({ secret })
+  for (const kv of [node, startClient(node.url, { secret })])
+    await expect(call(kv)).rejects.toMatchObject({
+      code: 'ERR_INVALID_ARGUMENT',
+      message: expect.stringContaining('omit admin'),
+    })
+})
+
+it('issues an admin token with empty lists of prefixes', async () => {
+  const node = await startNode({ secret })
+  expect(await node.token({ name: 'a', admin: true, read: [], write: undefined })).toMatch(/^eyJ/)
 })
 
 it('is silent about options and entries that are passed from call to call', async () => {

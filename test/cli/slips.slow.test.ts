@@ -79,8 +79,23 @@ describe('token', () => {
     expect((await token('--status', '--read', '')).stderr).not.toContain('is empty')
   })
 
-  it('warns that prefixes do not limit an administrator', async () => {
-    expect(await token('--admin', '--read', 'a/')).toEqual(ends(0, '--admin allows everything'))
+  describe.each(['--read', '--write'])('%s', (flag) => {
+    it.each(['a/', ''])('%j is refused for an administrator, whom it would not limit', async (prefix) => {
+      expect(await token('--admin', flag, prefix)).toEqual(ends(2, '--admin allows everything'))
+    })
+
+    it.each(['customers/Smith, J/', 'geo/52.5,13.4/', 'a/,b', 'users/ada,', 'users/ada '])(
+      '%j is refused, because it would become wider prefixes',
+      async (prefix) => {
+        const refused = { code: 2, stdout: '', stderr: expect.stringMatching(/its\s+own\s+--/) }
+        expect(await token(flag, 'config/', flag, prefix)).toEqual(refused)
+      },
+    )
+
+    it('takes lists of prefixes that end with a separator, and any prefixes one by one', async () => {
+      const ended = await token(flag, 'a/, b:', flag, 'motd', flag, 'my key')
+      expect(ended).toEqual(ends(0, '"a/", "b:", "motd" and "my key"'))
+    })
   })
 })
 

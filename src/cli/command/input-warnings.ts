@@ -4,15 +4,14 @@
  */
 
 import { patternWarning } from '../../diagnosis/prefix-patterns.ts'
-import { count, listWords } from '../../diagnosis/words.ts'
 import { envName, flagName } from '../../node/setting-names.ts'
-import { type Flag, listItems, variableText } from './flags.ts'
+import { doubtfulSplit, type Flag, listItems, variableText } from './flags.ts'
 import type { Invocation } from './invocation.ts'
 import { readsVariable } from './verb.ts'
 
 /** The node itself warns about patterns in its settings. */
 const PREFIX_FLAGS: readonly string[] = ['prefix', 'read', 'write']
-const PREFIX_LISTS: readonly string[] = ['read', 'write', 'evictPrefixes', 'historyPrefixes']
+const PREFIX_LISTS: readonly string[] = ['evictPrefixes', 'historyPrefixes']
 
 /** What the user has written for one flag. */
 interface FlagInput {
@@ -55,15 +54,9 @@ function repeatedFlag({ flag, label, texts }: FlagInput): readonly string[] {
   return [`${label} takes one value, so only the last one applies`]
 }
 
-/** `a/,b/` is clearly a list. `customers/Smith, J/` is probably one prefix, whose parts match more keys than it does. */
 function splitPrefixes({ name, flag, label, texts }: FlagInput): readonly string[] {
   if (!PREFIX_LISTS.includes(name)) return []
-  return texts.flatMap((text) => {
-    const parts = listItems(label, flag, text)
-    if (parts.every((part) => part === text || /[/:*]$/.test(part))) return []
-    const prefixes = `${count(parts.length, 'prefix', 'prefixes')}, ${listWords(parts.map((part) => JSON.stringify(part)))}`
-    return `${label} ${JSON.stringify(text)} means ${prefixes}: commas separate prefixes, and spaces around them are removed`
-  })
+  return texts.flatMap((text) => doubtfulSplit(label, flag, text) ?? []).map((split) => `${label} ${split}`)
 }
 
 function patternsInFlag({ name, flag, label, texts }: FlagInput): readonly string[] {

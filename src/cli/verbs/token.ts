@@ -37,6 +37,7 @@ export const token: Verb = defineVerb({
       default: [],
       isTypedOnly: true,
       takesEmpty: true,
+      grantsPrefixes: true,
       describe: "prefixes of keys that the holder may read; '' for all keys",
     },
     write: {
@@ -44,6 +45,7 @@ export const token: Verb = defineVerb({
       default: [],
       isTypedOnly: true,
       takesEmpty: true,
+      grantsPrefixes: true,
       describe: "prefixes of keys that the holder may write and read; '' for all keys",
       ifEmpty: 'the token may write all keys',
     },
@@ -77,9 +79,9 @@ export const token: Verb = defineVerb({
     if (name === undefined) throw usage('set --name to the holder of the token')
     if (read.length + write.length === 0 && !status && !admin)
       throw usage('a token needs a right: set --read, --write, --status or --admin')
-    if (lifetime.warning !== undefined) io.warn(lifetime.warning)
     if (admin && read.length + write.length > 0)
-      io.warn('--admin allows everything on all keys; omit it to limit the token to --read and --write')
+      throw usage('--admin allows everything on all keys; omit it to limit the token, or omit --read and --write')
+    if (lifetime.warning !== undefined) io.warn(lifetime.warning)
     // `--status --read ''` is the usual token for a viewer of the dashboard.
     if (read.includes('') && !status) io.warn('--read is empty, so the token may read all keys')
     const rights: TokenOptions = { name, read, write, status, admin, ttl: lifetime.ms }

@@ -1,10 +1,16 @@
-/** Turns the rights that a program asks for into the claims of a token, and warns if they are wider than they look. */
+/** Turns the rights that a program asks for into the claims of a token, and refuses or reports misleading ones. */
 
+import { invalidArgument } from '../../core/errors.ts'
 import { warnIfPattern, warnOnce } from '../calls/warnings.ts'
 import type { TokenOptions } from './store.ts'
 
-/** Returns JSON, which the node validates. `storePrefix` is that of a sub-store. */
+/** Returns JSON, which the node validates. `storePrefix` is that of a sub-store. Throws `ERR_INVALID_ARGUMENT`. */
 export function claimsOf({ read = [], write = [], ...rights }: TokenOptions, storePrefix: string): string {
+  const seemsLimited = storePrefix !== '' || [read, write].flat().length > 0
+  if (rights.admin === true && seemsLimited)
+    throw invalidArgument(
+      'admin allows everything on all keys: omit admin to limit the token, or issue it without read and write, and not from a sub-store',
+    )
   const toPrefixes = (right: string, given: string | readonly string[]): unknown[] => {
     const prefixes = [given].flat().map((prefix) => (typeof prefix === 'string' ? storePrefix + prefix : prefix))
     for (const prefix of prefixes) warnIfPattern('token', prefix)
@@ -14,9 +20,5 @@ export function claimsOf({ read = [], write = [], ...rights }: TokenOptions, sto
       warnOnce(`a token with an empty prefix in ${right} may ${right} all keys of the cluster`)
     return prefixes
   }
-  const claims = { ...rights, read: toPrefixes('read', read), write: toPrefixes('write', write) }
-  const seemsLimited = storePrefix !== '' || claims.read.length + claims.write.length > 0
-  if (rights.admin && seemsLimited)
-    warnOnce('a token with admin may do everything with all keys: omit admin to limit it by read, write or a sub-store')
-  return JSON.stringify(claims)
+  return JSON.stringify({ ...rights, read: toPrefixes('read', read), write: toPrefixes('write', write) })
 }

@@ -87,7 +87,6 @@ describe('a command', () => {
     ["del k --cluster ''", 'any cluster'],
     ["import --prefix ''", '--prefix is empty'],
     ["token --write '' --write a/", 'write all keys'],
-    ['token --write c/Smith,J/', '"c/Smith" and "J/"'],
     ['EVICT_PREFIXES=c/Smith,J/ serve', '"c/Smith" and "J/"'],
     ['del --prefix a --prefix b', 'only the last'],
     ['history --by a --by b', 'only the last'],
