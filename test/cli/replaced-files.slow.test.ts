@@ -1,7 +1,7 @@
 /** `hearsay backup` and `hearsay export` keep the files that a slip would destroy, and replace all others. */
 
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { newFolder } from '../platform/folders.ts'
@@ -26,7 +26,7 @@ async function strayNode(): Promise<HearsayNode> {
 
 describe.each([
   ['backup', (file: string) => ['backup', file, '--force']],
-  ['export', (file: string) => ['export', '--out', file]],
+  ['export', (file: string) => ['export', '--out', file, '--force']],
 ])('%s', (_, words) => {
   const write = (file: string, { url }: HearsayNode) => run([...words(file), '--url', url])
 
@@ -66,6 +66,24 @@ describe.each([
   })
 })
 
+it.each([
+  ['a misspelt prefix', ['order/']],
+  ['an empty range', ['--gt', 'z']],
+])('export keeps the file if %s matches no key', async (_, words) => {
+  const node = await startNode()
+  await node.put('orders/1', 1)
+  const file = goodFile()
+  expect(await run(['export', ...words, '--out', file, '--url', node.url])).toEqual(ends(2, /not replaced.*--force/s))
+  expect(readFileSync(file, 'utf8')).toBe(GOOD)
+  expect(readdirSync(dirname(file))).toEqual(['nightly'])
+})
+
+it('export needs no --force to write a file that is new or empty', async () => {
+  const { url } = await startNode()
+  const argv = ['export', '--out', join(newFolder(), 'out'), '--url', url]
+  for (const _ of ['new', 'empty']) expect(await run(argv)).toEqual(ends(0, 'no key matches'))
+})
+
 it('backup warns a script if a node without seeds replaces its file with an empty one', async () => {
   const { url } = await startNode()
   const { stdout } = await run(['backup', goodFile(), '--force', '--json', '--url', url])
@@ -93,6 +111,8 @@ it('export judges a node by its status once it serves, not by the one during its
   const serving = host.status()
   const statuses = [{ ...serving, state: 'joining' as const, unmetSeeds: 'n2:7070 (no answer yet)' }]
   host.status = () => statuses.shift() ?? serving
-  expect(await run(['export', '--out', goodFile(), '--url', url])).toEqual(ends(0, /^hearsay: no key matches/))
+  expect(await run(['export', '--out', goodFile(), '--force', '--url', url])).toEqual(
+    ends(0, /^hearsay: no key matches/),
+  )
   expect(statuses).toEqual([])
 })

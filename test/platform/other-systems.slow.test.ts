@@ -63,7 +63,7 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
     const folder = scratchFolder()
     for (const name of ['all.backup', 'all.jsonl']) writeFileSync(join(folder, name), 'old')
     const backup = start(folder, PROGRAM, 'backup', url, 'all.backup', '--force')
-    const exported = start(folder, PROGRAM, 'export', '--url', url, '--out', 'all.jsonl')
+    const exported = start(folder, PROGRAM, 'export', '--url', url, '--out', 'all.jsonl', '--force')
     expect(await Promise.all([backup.ended, exported.ended])).toMatchObject([{ code: 0 }, { code: 0 }])
     expect(readdirSync(folder).toSorted()).toEqual(['all.backup', 'all.jsonl'])
     expect(readFileSync(join(folder, 'all.jsonl'), 'utf8')).toBe('')

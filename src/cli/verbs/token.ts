@@ -12,6 +12,7 @@ import type { TokenOptions } from '../../client/store/store.ts'
 import { CLUSTER_DEFAULT } from '../../core/model/cluster-name.ts'
 import { prefixWords } from '../../diagnosis/key-history.ts'
 import { moment } from '../../diagnosis/words.ts'
+import { restrictStdout } from '../command/redirected-output.ts'
 import { givenSecrets } from '../command/remote-flags.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
@@ -95,6 +96,8 @@ export const token: Verb = defineVerb({
             nowMs: Date.now(),
           })
     const { cluster = '', endMs = 0 } = claimsOf(made) ?? {}
+    // A token for the status alone reveals no data, and its file is usually read by the user of a monitor.
+    if (admin || read.length + write.length > 0) restrictStdout(io, 'credentials')
     await io.result({ token: made, name, cluster, expiresAt: endMs }, made)
     if (!io.stderr.isTerminal || args.json) return
     io.tell(`for cluster ${plain(cluster)}, until ${moment(endMs)}`)
