@@ -54,6 +54,10 @@ export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
     },
     files: ['adapters.js', 'redis-port.js', 'hocuspocus.js', 'interfaces.js', 'tools.js'],
   },
+  interceptors: {
+    packages: { 'nock-14': 'npm:nock@14', 'msw-2': 'npm:msw@2', ...latest('global-agent proxy-agent nock msw') },
+    files: ['interceptors.js'],
+  },
   'older-peers': {
     packages: {
       redis: '4',

@@ -27,9 +27,14 @@ export class Secret {
     this.id = this.#keyFor('hearsay id').toString('hex', 0, ID_BYTES)
   }
 
-  /** The pre-shared key of TLS links. */
+  /** The pre-shared key of TLS 1.2 links. */
   get linkKey(): Buffer {
     return this.#keyFor('hearsay link')
+  }
+
+  /** TLS 1.3 must not share a key with earlier versions (RFC 8446, E.7). */
+  get tls13LinkKey(): Buffer {
+    return this.#keyFor('hearsay link tls13')
   }
 
   get tokenKey(): Buffer {

@@ -121,6 +121,8 @@ export interface Link {
   readonly remote: string
   /** The id of the secret with which the other side has authenticated, if any. */
   readonly secretId?: string | undefined
+  /** Whether this side has dialled with secrets, and has found that the other side has none of them. */
+  readonly isUnkeyed?: boolean | undefined
   /** Whether the node at the other end accepts tokens; known once the link is open. */
   readonly takesToken?: boolean | undefined
   /** The dial has offered a secret, and has fallen back to plaintext. No token may be sent over this link. */

@@ -23,14 +23,14 @@ const OTHER_CERTIFICATE_CODES = [
 export function causeOfError(error: Error, status: number | undefined): DialCause | undefined {
   const code = String(firstCause(error).code)
   if (code === 'ECONNREFUSED') return { kind: 'notListening' }
-  const isTlsFailure = isHandshakeError(code) || isCertificateError(code)
-  const isMismatch = isTlsFailure || code.startsWith('WS_ERR_') || DENYING_STATUSES.has(status)
+  const isMismatch = isTlsError(error) || code.startsWith('WS_ERR_') || DENYING_STATUSES.has(status)
   return isMismatch ? { kind: 'mismatch' } : undefined
 }
 
-/** Whether the code is that of a failed TLS handshake. */
-export function isHandshakeError(code = ''): boolean {
-  return code === 'EPROTO' || code.startsWith('ERR_SSL_')
+/** Whether a TLS handshake has failed, or its certificate was rejected. */
+export function isTlsError(error: Error): boolean {
+  const code = String(firstCause(error).code)
+  return code === 'EPROTO' || code.startsWith('ERR_SSL_') || isCertificateError(code)
 }
 
 function isCertificateError(code: string): boolean {

@@ -4,7 +4,7 @@
  * the secret.
  */
 
-import { constants } from 'node:crypto'
+import { constants, randomBytes } from 'node:crypto'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
 import { createServer, DEFAULT_CIPHERS, type TLSSocket, type Server as TlsServer } from 'node:tls'
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
@@ -12,7 +12,7 @@ import type { Access, Secrets } from '../access/secret.ts'
 import type { Clock, Logger } from '../core/ports.ts'
 import { nextTick } from '../platform/real-timers.ts'
 import type { Certificate } from './certificate.ts'
-import { HAS_KEYED_LINKS, KEYED_SUITE, NO_KEYED_LINKS } from './keyed-dial.ts'
+import { HAS_KEYED_LINKS, isKeyed, NO_KEYED_LINKS, TLS12_SUITE, TLS13_PREFIX } from './keyed-tls.ts'
 import { http } from './node-http.ts'
 
 /** The secrets and the certificate. Both may change while the port is listening. */
@@ -21,12 +21,13 @@ export interface TlsOptions extends Access {
 }
 
 /** The usual suites for certificates, and one with a pre-shared key. */
-const CIPHERS = HAS_KEYED_LINKS ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${KEYED_SUITE}` : DEFAULT_CIPHERS
+const CIPHERS = HAS_KEYED_LINKS ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${TLS12_SUITE}` : DEFAULT_CIPHERS
 /** The first byte of a TLS connection; no HTTP method and no Redis command begins with it. */
 const HANDSHAKE = 0x16
 /** The timeout for the handshake, and also for the first byte unless `mayBeSilent` is set. */
 const HANDSHAKE_TIMEOUT_MS = 15_000
 const HANDSHAKE_TIMEOUT = 'ERR_TLS_HANDSHAKE_TIMEOUT'
+const KEY_BYTES = 32
 const CLOCK: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
 
 export class TlsPort {
@@ -65,8 +66,7 @@ export class TlsPort {
   /** The id of the secret with which the connection has authenticated. */
   secretOf(socket: Socket): string | undefined {
     // A handshake may name a secret and then continue with a certificate.
-    const isKeyed = 'encrypted' in socket && (socket as TLSSocket).getCipher()?.name === KEYED_SUITE
-    return isKeyed ? this.#named.get(socket) : undefined
+    return isKeyed(socket) ? this.#named.get(socket) : undefined
   }
 
   /** Closes all connections immediately. */
@@ -96,6 +96,16 @@ export class TlsPort {
     })
   }
 
+  #keyFor(socket: TLSSocket, identity: string, secrets: Secrets): Buffer | null {
+    const isTls13 = identity.startsWith(TLS13_PREFIX)
+    const id = isTls13 ? identity.slice(TLS13_PREFIX.length) : identity
+    const secret = secrets.all.find((one) => one.id === id)
+    // Without a key, TLS 1.3 would continue with the certificate. A wrong key tells the dialler to try its next secret.
+    if (secret === undefined) return isTls13 ? randomBytes(KEY_BYTES) : null
+    this.#named.set(socket, id)
+    return isTls13 ? secret.tls13LinkKey : secret.linkKey
+  }
+
   /** Returns a TLS server for the current secrets and certificate. It only performs handshakes, and does not listen. */
   #tlsServer(): TlsServer {
     const { certificate } = this.#options
@@ -113,12 +123,7 @@ export class TlsPort {
           secrets.all.length > 0 && {
             // The hint lets the dialler choose a secret that both sides have.
             pskIdentityHint: secrets.all.map(({ id }) => id).join(' '),
-            pskCallback: (socket: TLSSocket, id: string) => {
-              const secret = secrets.all.find((one) => one.id === id)
-              if (secret === undefined) return null
-              this.#named.set(socket, id)
-              return secret.linkKey
-            },
+            pskCallback: (socket: TLSSocket, identity: string) => this.#keyFor(socket, identity, secrets),
           }),
       },
       this.#serve,
@@ -138,5 +143,9 @@ function handshakeFailureOf(code: string | undefined): string {
   if (code === HANDSHAKE_TIMEOUT) return 'Refused a TLS connection: its handshake took too long'
   const isLost = code === 'ECONNRESET' || code === 'EPIPE'
   if (isLost) return 'A TLS connection was closed or reset by the other side during its handshake'
+  if (code === 'ERR_SSL_UNSUPPORTED_PROTOCOL')
+    return 'Refused a TLS connection: the TLS policy of this node excludes its version. For a secret, 0.9.0 needs TLS 1.2, and later releases retry with TLS 1.3'
+  if (code === 'ERR_SSL_NO_SHARED_CIPHER')
+    return 'Refused a TLS connection: it expects a secret or a certificate that this node lacks, or a TLS policy excludes pre-shared keys'
   return 'Refused a TLS connection: it lacks a secret of this node, or the certificate'
 }

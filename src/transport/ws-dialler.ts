@@ -6,11 +6,13 @@ import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { WebSocket } from 'ws'
 import { type Access, OPEN_ACCESS } from '../access/secret.ts'
-import type { Link, LinkEvents, Transport } from '../core/ports.ts'
+import { type Link, type LinkEvents, REFUSED, type Transport } from '../core/ports.ts'
 import { errorWords } from './close-reasons.ts'
 import { addressTimeoutMs, DialDeadline } from './dial-deadline.ts'
+import { withDirectRequests } from './direct-request.ts'
 import { KeyedDial } from './keyed-dial.ts'
 import { zonedHost } from './link-local.ts'
+import { type LinkProof, proofOfCertificate, proofOfKey } from './link-proof.ts'
 import { linkUrl } from './link-url.ts'
 import { rotatingDnsLookup } from './rotating-dns-lookup.ts'
 import { TOKEN_PROTOCOLS } from './subprotocols.ts'
@@ -48,8 +50,7 @@ export function createWsDialler(
       lookup: deadline.watchLookup(rotatingLookup),
       autoSelectFamilyAttemptTimeout: addressTimeoutMs(),
     }
-    let ws: WebSocket
-    let keyedDial: KeyedDial | undefined
+    link.onClosed = () => deadline.end()
     try {
       const text = linkUrl(address, options.path)
       if (text === undefined) throw new Error(`not an address: ${address}`)
@@ -58,45 +59,48 @@ export function createWsDialler(
       const isPlain = url.protocol === 'ws:'
       const zoned = zonedHost(address, url)
       const place = { host, port: Number(url.port || (isPlain ? 80 : 443)), ...resolving, ...zoned }
-      if (isPlain && access.secrets().all.length > 0) keyedDial = new KeyedDial(access.secrets(), place, deadline)
+      const secrets = access.secrets()
+      const keyedDial = isPlain && secrets.all.length > 0 ? new KeyedDial(secrets, place, deadline) : undefined
       const connectZoned = (): Socket => {
         const socket = connectTcp(place)
         if (isPlain) return socket
         deadline.watchSocket(socket)
         return connectTls({ host, socket })
       }
-      const createConnection = keyedDial?.connect ?? (zoned && connectZoned)
       // With the secret, a client may ask for tokens.
       const protocols = hasToken || keyedDial !== undefined ? TOKEN_PROTOCOLS : []
-      ws = new Dialled(url, protocols, {
-        ...wsOptions(options, mayCompress),
-        ...resolving,
-        createConnection,
-        finishRequest: (request) => {
-          request.once('socket', (socket) => deadline.watchSocket(socket))
-          // The listener of ws fails the link, so the status must be known before it runs.
-          request.prependOnceListener('response', ({ statusCode }) => link.declined(statusCode))
-          request.end()
-        },
-      })
+      const createWebSocket = (): WebSocket =>
+        new Dialled(url, protocols, {
+          ...wsOptions(options, mayCompress),
+          ...resolving,
+          createConnection: keyedDial?.connect ?? (zoned && connectZoned),
+          finishRequest: (request) => {
+            request.once('socket', (socket) => deadline.watchSocket(socket))
+            // The listener of ws fails the link, so the status must be known before it runs.
+            request.prependOnceListener('response', ({ statusCode }) => link.declined(statusCode))
+            request.end()
+          },
+        })
+      const attempt = (): void => {
+        const ws = keyedDial === undefined ? createWebSocket() : withDirectRequests(createWebSocket)
+        ws.once('upgrade', (response) => {
+          if (keyedDial !== undefined) applyProof(link, proofOfKey(response, secrets, keyedDial), isPlain)
+          else if (!isPlain) applyProof(link, proofOfCertificate(response, secrets, hasToken), isPlain)
+        })
+        ws.once('open', () => deadline.end())
+        ws.once('error', (error) => {
+          if (keyedDial === undefined || !link.isDialling) return
+          if (keyedDial.fail(error)) attempt()
+          else if (keyedDial.refusal !== undefined) link.cut(REFUSED + keyedDial.refusal)
+        })
+        link.attach(ws, events)
+      }
+      attempt()
     } catch (error) {
       deadline.end()
       // Node.js refuses some hosts and ports before it dials.
       link.abandon(errorWords(error as Error), events)
-      return link
     }
-    ws.once('open', () => {
-      deadline.end()
-      link.secretId = keyedDial?.secretId
-      // While `none` is among the secrets, an attacker on the path could force a plaintext link and read an
-      // administrator's token.
-      link.refusesToken = keyedDial !== undefined && link.secretId === undefined
-    })
-    link.onClosed = () => {
-      deadline.end()
-      keyedDial?.cancel()
-    }
-    link.attach(ws, events)
     return link
   }
   const machinesAt = (address: string): number => {
@@ -104,4 +108,13 @@ export function createWsDialler(
     return URL.canParse(url) ? rotatingLookup.machinesAt(new URL(url).hostname) : 0
   }
   return { dial, dialCompressed: (address, events) => dial(address, events, false, true), machinesAt }
+}
+
+function applyProof(link: WsLink, proof: LinkProof, isPlain: boolean): void {
+  if (proof.kind === 'refused') link.cut(REFUSED + proof.reason)
+  if (proof.kind === 'keyed') link.secretId = proof.secretId
+  link.isUnkeyed = proof.kind === 'unkeyed'
+  // While `none` is among the secrets, an attacker on the path could force a plaintext link and read an
+  // administrator's token.
+  link.refusesToken = link.isUnkeyed && isPlain
 }

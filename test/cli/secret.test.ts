@@ -73,7 +73,7 @@ describe('a verb', () => {
       (await run(['get', 'k', '--url', url], { env })).stderr.split('hint: ')[1] ?? ''
     for (const env of [{}, { HEARSAY_SECRET: T }])
       expect(await hint(closed.url, env as Record<string, string>)).toContain('set HEARSAY_SECRET_FILE')
-    expect(await hint(open.url, { HEARSAY_SECRET: S })).toContain('add the word none')
+    expect(await hint(open.url, { HEARSAY_SECRET: S })).toMatch(/^check the address(?!.*\bnone\b)/s)
     expect((await run(['get', 'k', '--url', open.url], { env: { HEARSAY_SECRET: `${S},none` } })).code).toBe(1)
   })
 

@@ -3,14 +3,27 @@
  */
 
 import { once } from 'node:events'
+import http from 'node:http'
+import https from 'node:https'
 import { connect as connectTcp, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
-import { describe, expect, it, vi } from 'vitest'
-import { WebSocket } from 'ws'
+import tls, { connect as connectTls } from 'node:tls'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { type ClientOptions, WebSocket } from 'ws'
 import { type Access, OPEN_ACCESS, readSecrets } from '../../src/access/secret.ts'
-import { FOREIGN_TLS, PLAIN_ANSWER } from '../../src/core/membership/dial-reasons.ts'
+import {
+  FOREIGN_TLS,
+  INTERCEPTED,
+  NODE_TLS_POLICY,
+  OPEN_NODE,
+  OTHER_SECRET,
+  OWN_TLS_POLICY,
+  PLAIN_ANSWER,
+  UNVERIFIED,
+} from '../../src/core/membership/dial-reasons.ts'
 import { type Link, REFUSED, type Transport } from '../../src/core/ports.ts'
+import { isProofValid } from '../../src/host/links/link-refusal.ts'
 import { type Certificate, readCertificate } from '../../src/transport/certificate.ts'
+import { createWsDialler } from '../../src/transport/ws-dialler.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
 import { transportSuite } from '../support/transport-suite.ts'
 import { Witness } from '../support/witness.ts'
@@ -32,8 +45,8 @@ const transportOf = (access: Access): Transport => createWsTransport(DIAL_OPTION
 const proved = (links: readonly Link[]): (string | undefined)[] => links.map(({ secretId }) => secretId)
 
 /** Resolves with `open`, or with the reason why the link did not open. */
-async function dial(port: number, access: Access): Promise<string | undefined> {
-  const { near, close } = await dialled(port, transportOf(access))
+async function dial(to: number | string, access: Access): Promise<string | undefined> {
+  const { near, close } = await dialled(to, transportOf(access))
   await close()
   return near.openings > 0 ? 'open' : near.reasons[0]
 }
@@ -115,6 +128,158 @@ describe('a link with a secret', () => {
   })
 })
 
+/** Changes a property of a built-in module until the end of the test. */
+function replace<T extends object, K extends keyof T>(module: T, name: K, value: unknown): void {
+  const original = module[name]
+  Reflect.set(module, name, value)
+  onTestFinished(() => void Reflect.set(module, name, original))
+}
+
+/** Gives every request this agent, as global-agent, nock 14 and msw 2 do. */
+function forceAgent(module: typeof http | typeof https, agent: http.Agent): void {
+  const { request } = module
+  replace(module, 'request', (options: object) => request({ ...options, agent }))
+}
+
+describe('beside a library that replaces http.request, a link', () => {
+  it.each([
+    ['uses the secret', S, S, 'open', true],
+    ['uses the secret although it needs none', `${S} none`, `${S} none`, 'open', true],
+    ['falls back to plaintext if it needs no secret', `${S} none`, 'none', 'open', false],
+  ])('%s', async (_what, own, ofNode, outcome, isKeyed) => {
+    const { port, links } = await listenWith(accessOf(ofNode))
+    forceAgent(http, new http.Agent())
+    expect(await dial(port, accessOf(own))).toBe(outcome)
+    expect(proved(links)).toEqual([isKeyed ? closed.secrets().all[0]?.id : undefined])
+  })
+
+  it('does not reach an open node, and leaves the library in place', async () => {
+    const { port, links } = await witnessed()
+    forceAgent(http, new http.Agent())
+    const { request } = http
+    expect(await dial(port, closed)).toBe(REFUSED + PLAIN_ANSWER)
+    expect(links).toEqual([])
+    expect(http.request).toBe(request)
+  })
+
+  it.each([S, `${S} none`])('is not used if the library has still made the connection (%#)', async (own) => {
+    class Intercepted extends WebSocket {
+      constructor(url: URL, protocols: string[], options: ClientOptions) {
+        super(url, protocols, { ...options, agent: new http.Agent() })
+      }
+    }
+    const { port } = await witnessed({}, (link) => {
+      setImmediate(() => link.send(Buffer.from('hello')))
+      return new Witness()
+    })
+    const { near } = await dialled(port, createWsDialler(Intercepted as typeof WebSocket, DIAL_OPTIONS, accessOf(own)))
+    expect(near.reasons).toEqual([REFUSED + INTERCEPTED])
+    expect(near.openings).toBe(0)
+    expect(near.frames).toEqual([])
+  })
+})
+
+describe('a link to a wss:// address', () => {
+  it.each([
+    [S, S, 'open'],
+    [S, `${S} none`, 'open'],
+    [S, 'none', REFUSED + OPEN_NODE],
+    [S, `${T} none`, REFUSED + OTHER_SECRET],
+    [`${S} none`, 'none', 'open'],
+    ['none', 'none', 'open'],
+  ])('needs a node with its secret, unless it lists none (%#)', async (own, ofNode, outcome) => {
+    const { port } = await listenWith(accessOf(ofNode), CERTIFICATE)
+    forceAgent(https, new https.Agent({ ca: LOCALHOST.cert }))
+    expect(await dial(`wss://localhost:${port}`, accessOf(own))).toBe(outcome)
+  })
+
+  it.each([
+    ['none', true],
+    [`${S} none`, false],
+  ])('ends with `none` only if the node lacks the secret (%#)', async (ofNode, ends) => {
+    const { port } = await listenWith(accessOf(ofNode), CERTIFICATE)
+    forceAgent(https, new https.Agent({ ca: LOCALHOST.cert }))
+    const address = `wss://localhost:${port}`
+    const { link } = await dialled(address, transportOf(accessOf(`${S} none`)))
+    expect(isProofValid({ dialled: address, link, secretId: undefined }, closed)).toBe(!ends)
+  })
+
+  it('carries no secret and no token if a library has not verified the certificate', async () => {
+    const { port } = await listenWith(closed, CERTIFICATE)
+    const address = `wss://localhost:${port}`
+    forceAgent(https, new https.Agent({ rejectUnauthorized: false }))
+    expect(await dial(address, closed)).toBe(REFUSED + UNVERIFIED)
+    expect((await dialled(address, transportOf(OPEN_ACCESS), true)).near.reasons).toEqual([REFUSED + UNVERIFIED])
+    expect(await dial(address, OPEN_ACCESS)).toBe('open')
+  })
+})
+
+/** Makes the listeners of this test use these options, as the policy of their own process would. */
+function withNodePolicy(policy: tls.SecureContextOptions): void {
+  const { setSecureContext } = tls.Server.prototype
+  replace(tls.Server.prototype, 'setSecureContext', function (this: tls.Server, options: object) {
+    setSecureContext.call(this, { ...options, ...policy })
+  })
+}
+
+describe('under a TLS policy, a link', () => {
+  it.each([
+    ['TLSv1.3', { minVersion: 'TLSv1.3' }],
+    ['TLSv1.3', { minVersion: 'TLSv1.2' }],
+    ['TLSv1.2', { minVersion: 'TLSv1.3' }],
+    ['TLSv1.2', { ciphers: 'TLS_AES_128_GCM_SHA256:ECDHE-ECDSA-AES128-GCM-SHA256' }],
+  ] as const)('from %s on finds the common secret of a node with %j', async (ownMin, policy) => {
+    replace(tls, 'DEFAULT_MIN_VERSION', ownMin)
+    withNodePolicy(policy)
+    const { port, links } = await listenWith(accessOf(`${S} none`), CERTIFICATE)
+    const { link } = await dialled(port, transportOf(accessOf(`${T} ${S} none`)))
+    const id = closed.secrets().all[0]?.id
+    expect(proved([link, ...links])).toEqual([id, id])
+  })
+
+  it('reports another secret over TLS 1.3, also if only its id is right', async () => {
+    replace(tls, 'DEFAULT_MIN_VERSION', 'TLSv1.3')
+    const { port, links } = await listenWith(closed, CERTIFICATE)
+    const all = [{ id: closed.secrets().all[0]?.id, tls13LinkKey: Buffer.alloc(32) }]
+    const mistaken = { secrets: () => ({ all, acceptsNone: false }) } as unknown as Access
+    for (const own of [accessOf(T), mistaken]) expect(await dial(port, own)).toBe(REFUSED + OTHER_SECRET)
+    expect(links).toEqual([])
+  })
+
+  it('sends nothing to a server that has a trusted certificate instead of the secret', async () => {
+    const { connect } = tls
+    replace(tls, 'connect', (options: object) => connect({ ...options, ca: LOCALHOST.cert }))
+    const { port, links } = await listenWith(OPEN_ACCESS, CERTIFICATE)
+    expect(await dial(`localhost:${port}`, closed)).toBe(REFUSED + FOREIGN_TLS)
+    expect(links).toEqual([])
+  })
+
+  it.each([
+    ['TLSv1.3', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' }, OWN_TLS_POLICY],
+    ['TLSv1.2', { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_256_GCM_SHA384' }, NODE_TLS_POLICY],
+    ['TLSv1.2', { ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256:TLS_AES_256_GCM_SHA384' }, FOREIGN_TLS],
+  ] as const)('from %s on names the policy of a node with %j, even with `none`', async (ownMin, policy, reason) => {
+    replace(tls, 'DEFAULT_MIN_VERSION', ownMin)
+    withNodePolicy(policy)
+    const warn = vi.fn()
+    const logger = { debug() {}, info() {}, warn, error() {} }
+    const { port } = await witnessed({ tls: { ...accessOf(`${S} none`), certificate: undefined }, logger })
+    for (const own of [S, `${S} none`]) expect(await dial(port, accessOf(own))).toBe(REFUSED + reason)
+    expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('TLS policy'))
+  })
+
+  it('is never resumed by a node, which would take that for a pre-shared key', async () => {
+    const { port } = await listenWith(closed, CERTIFICATE)
+    const options = { port, host: 'localhost', ca: LOCALHOST.cert, ciphers: 'TLS_AES_128_GCM_SHA256' }
+    const first = connectTls(options).resume()
+    const [session] = await once(first, 'session')
+    const second = connectTls({ ...options, session })
+    await once(second, 'secureConnect')
+    expect(second.isSessionReused()).toBe(false)
+    for (const socket of [first, second]) socket.destroy()
+  })
+})
+
 /** Dials with the right secret, through a gateway that resets the connection when the node answers. */
 async function resetDuringHandshake(port: number): Promise<void> {
   const gateway = await tcpServer((near) => {
@@ -144,8 +309,12 @@ describe('a port with TLS', () => {
   it('does not trust a secret that a connection with a certificate merely claims', async () => {
     const { listener, links } = await listenWith(closed, CERTIFICATE)
     const [{ id = '' } = {}] = closed.secrets().all
-    for (const ciphers of ['TLS_AES_256_GCM_SHA384', 'TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256']) {
-      const pskCallback = (): object => ({ identity: id, psk: Buffer.alloc(32) })
+    const suites = ['TLS_AES_256_GCM_SHA384', 'TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256']
+    for (const [identity, ciphers] of suites.flatMap((one) => [
+      [id, one],
+      [`tls13:${id}`, one],
+    ])) {
+      const pskCallback = (): object => ({ identity, psk: Buffer.alloc(32) })
       const stranger = new WebSocket(`wss://localhost:${listener.port}/`, {
         ca: LOCALHOST.cert,
         ciphers,
