@@ -6,7 +6,7 @@
 
 import { constants, randomBytes } from 'node:crypto'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
-import { createServer, DEFAULT_CIPHERS, type TLSSocket, type Server as TlsServer } from 'node:tls'
+import { createServer, DEFAULT_CIPHERS, getCiphers, type TLSSocket, type Server as TlsServer } from 'node:tls'
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { Access, Secrets } from '../access/secret.ts'
 import type { Clock, Logger } from '../core/ports.ts'
@@ -20,13 +20,16 @@ export interface TlsOptions extends Access {
   readonly certificate: Certificate | undefined
 }
 
-/** The usual suites for certificates, and one with a pre-shared key. */
-const CIPHERS = HAS_KEYED_LINKS ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${TLS12_SUITE}` : DEFAULT_CIPHERS
+/** The usual suites for certificates, and one with a pre-shared key, which FIPS mode lacks. */
+const CIPHERS = getCiphers().includes(TLS12_SUITE.toLowerCase())
+  ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${TLS12_SUITE}`
+  : DEFAULT_CIPHERS
 /** The first byte of a TLS connection; no HTTP method and no Redis command begins with it. */
 const HANDSHAKE = 0x16
 /** The timeout for the handshake, and also for the first byte unless `mayBeSilent` is set. */
 const HANDSHAKE_TIMEOUT_MS = 15_000
 const HANDSHAKE_TIMEOUT = 'ERR_TLS_HANDSHAKE_TIMEOUT'
+const NO_USABLE_SUITE = 'ERR_SSL_NO_CIPHER_MATCH'
 const KEY_BYTES = 32
 const CLOCK: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
 
@@ -87,13 +90,25 @@ export class TlsPort {
       socket.off('end', end)
       socket.pause()
       socket.unshift(head)
-      if (head[0] === HANDSHAKE) this.#tlsServer().emit('connection', socket)
+      if (head[0] === HANDSHAKE) this.#shakeHands(socket)
       else {
         socket.off('error', end)
         this.#serve(socket)
       }
       nextTick(() => socket.resume())
     })
+  }
+
+  #shakeHands(socket: Socket): void {
+    try {
+      this.#tlsServer().emit('connection', socket)
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (code !== NO_USABLE_SUITE) throw error
+      const { remoteAddress: remote = '' } = socket
+      this.#warnings.warn(remote, { code, remote }, handshakeFailureOf(code))
+      socket.destroy()
+    }
   }
 
   #keyFor(socket: TLSSocket, identity: string, secrets: Secrets): Buffer | null {
@@ -145,6 +160,8 @@ function handshakeFailureOf(code: string | undefined): string {
   if (isLost) return 'A TLS connection was closed or reset by the other side during its handshake'
   if (code === 'ERR_SSL_UNSUPPORTED_PROTOCOL')
     return 'Refused a TLS connection: the TLS policy of this node excludes its version. For a secret, 0.9.0 needs TLS 1.2, and later releases retry with TLS 1.3'
+  if (code === NO_USABLE_SUITE)
+    return 'Refused a TLS connection: the TLS policy of this node excludes pre-shared keys; check --tls-cipher-list'
   if (code === 'ERR_SSL_NO_SHARED_CIPHER')
     return 'Refused a TLS connection: it expects a secret or a certificate that this node lacks, or a TLS policy excludes pre-shared keys'
   return 'Refused a TLS connection: it lacks a secret of this node, or the certificate'

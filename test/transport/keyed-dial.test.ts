@@ -268,6 +268,16 @@ describe('under a TLS policy, a link', () => {
     expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('TLS policy'))
   })
 
+  it('is refused by a node whose policy leaves no suite, which keeps running', async () => {
+    withNodePolicy({ ciphers: 'PSK:!PSK' })
+    const warn = vi.fn()
+    const logger = { debug() {}, info() {}, warn, error() {} }
+    const { port } = await witnessed({ tls: { ...closed, certificate: undefined }, logger })
+    expect(await dial(port, closed)).not.toBe('open')
+    expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('--tls-cipher-list'))
+    expect(await dial(port, OPEN_ACCESS)).toBe('open')
+  })
+
   it('is never resumed by a node, which would take that for a pre-shared key', async () => {
     const { port } = await listenWith(closed, CERTIFICATE)
     const options = { port, host: 'localhost', ca: LOCALHOST.cert, ciphers: 'TLS_AES_128_GCM_SHA256' }

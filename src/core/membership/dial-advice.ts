@@ -39,7 +39,7 @@ const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] =
     [INTERCEPTED, UNVERIFIED],
     'exempt this address from the library that intercepts connections, such as a proxy agent or a mock',
   ],
-  [[FOREIGN_TLS], 'check which server answers at that address, and its TLS policy; a TLS proxy needs a wss:// seed'],
+  [[FOREIGN_TLS], 'check which server answers at that address, and its TLS policy; a TLS proxy needs a wss:// address'],
   [
     [NO_KEYED_NODE, 'EPROTO', 'Unexpected server response', 'Parse Error', PROTOCOL_ERROR],
     'check which server answers at that address, and its settings; the line may be down',
