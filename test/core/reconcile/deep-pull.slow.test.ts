@@ -159,11 +159,11 @@ describe('a reconciliation', () => {
       return responder.answer(peer, request, 'run', nowMs, () => OPENING)?.kind
     }
     for (const peer of ['a', 'b', 'c', 'd']) expect(ask(peer, 1, 0)).toBe('cellsReply')
-    expect(ask('e', 1, 500)).toBe('exchangeEnded')
-    expect(ask('b', 1, 900)).toBe('cellsReply')
-    expect(ask('e', 2, 1_000)).toBe('cellsReply')
-    expect(ask('f', 1, 1_000)).toBe('cellsReply')
-    expect(ask('b', 1, 1_000)).toBe('cellsReply')
+    expect(ask('e', 1, 7_500)).toBe('exchangeEnded')
+    expect(ask('b', 1, 14_000)).toBe('cellsReply')
+    expect(ask('e', 2, 15_000)).toBe('cellsReply')
+    expect(ask('f', 1, 15_000)).toBe('cellsReply')
+    expect(ask('b', 1, 15_000)).toBe('cellsReply')
   })
 
   it('fails after several unanswered retries', () => {
