@@ -1,24 +1,15 @@
 /** Chooses where `hearsay serve` keeps its data. It stays in memory only if the user says so. */
 
-import { type Flag, resolveFlags } from '../command/flags.ts'
+import { NODE_SETTINGS } from '../../node/node-options.ts'
+import { resolveFlags } from '../command/flags.ts'
 import { usage } from '../command/verb.ts'
 import type { Env } from '../io/io.ts'
 
-export const FOLDER_FLAGS: {
-  readonly dataDir: Flag & { readonly type: 'string' }
-  readonly inMemory: Flag & { readonly type: 'boolean'; readonly default: boolean }
-} = {
-  dataDir: {
-    type: 'string',
-    isPath: true,
-    describe: 'folder for the log (default, only without seeds: ./hearsay-data, or ./hearsay-data-NAME with --name)',
-  },
-  inMemory: {
-    type: 'boolean',
-    default: false,
-    describe: 'use no data folder; the data is lost when the last node of the cluster stops',
-  },
-}
+export const IN_MEMORY_FLAG = {
+  type: 'boolean',
+  default: false,
+  describe: 'use no data folder; the data is lost when the last node of the cluster stops',
+} as const
 
 interface FolderArgs {
   readonly name?: string | undefined
@@ -47,7 +38,7 @@ export function chooseFolder({ name, seeds, dataDir, inMemory }: FolderArgs, env
 
 /** A flag overrides a variable, such as the HEARSAY_DATA_DIR of the image. */
 function chooseBetween(dataDir: string, env: Env): FolderChoice {
-  const variables = resolveFlags(FOLDER_FLAGS, {}, env)
+  const variables = resolveFlags({ dataDir: NODE_SETTINGS.dataDir, inMemory: IN_MEMORY_FLAG }, {}, env)
   const isFolderTyped = variables.dataDir !== dataDir
   const isMemoryTyped = variables.inMemory !== true
   if (isFolderTyped && isMemoryTyped) throw usage('pass --data-dir or --in-memory, not both')
