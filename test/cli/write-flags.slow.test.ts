@@ -11,12 +11,12 @@ import { env, node, useNode } from './fresh-node.ts'
 useNode()
 
 describe('--ack', () => {
-  it('shows how many members have the write on disk', async () => {
-    expect(await run(['put', 'k', '1', '--ack', 'all'], { env })).toEqual(prints('on the disk of 1 member\n'))
+  it('shows how many members have confirmed the write', async () => {
+    expect(await run(['put', 'k', '1', '--ack', 'all'], { env })).toEqual(prints('confirmed by 1 member\n'))
     expect(JSON.parse((await run(['put', 'k', '1', '--ack', '1', '--json'], { env })).stdout)).toMatchObject({
       acks: 1,
     })
-    expect((await run(['del', 'k', '--ack', 'majority'], { env })).stdout).toBe('on the disk of 1 member\n')
+    expect((await run(['del', 'k', '--ack', 'majority'], { env })).stdout).toBe('confirmed by 1 member\n')
   })
 
   it('reports the number of acknowledgements if there are too few, and keeps the write', async () => {

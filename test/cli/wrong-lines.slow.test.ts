@@ -79,7 +79,7 @@ const TABLE: readonly Wrong[] = [
   [
     'put k v --ack 2 --timeout 2s',
     4,
-    'ERR_NOT_ACKNOWLEDGED: the write took effect, but only 1 member had it on disk in time',
+    'ERR_NOT_ACKNOWLEDGED: the write took effect, but only 1 member confirmed it in time',
     'the write still spreads to the other members; `hearsay members` shows which are away; set a longer --timeout to wait for them',
   ],
   [
