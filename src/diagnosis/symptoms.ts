@@ -15,6 +15,7 @@ export const SYMPTOMS = [
   'a-node-cannot-reach-its-seeds',
   'a-node-does-not-answer',
   'a-node-has-rejected-a-changed-secret-file-or-certificate',
+  'a-node-refuses-to-start-without-a-secret',
   'a-node-is-not-ready',
   'a-node-may-be-cut-off-from-the-cluster',
   'a-node-refuses-writes-because-of-its-clock',

@@ -7,8 +7,9 @@ import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { AccessOptions } from './node-access.ts'
 import { type NodeSettings, parseListen } from './node-options.ts'
 
+/** It names no file to write, because that could be the only copy of an existing secret. */
 const SET_SECRET =
-  'Run `hearsay secret > secret`, and give that file to every node, in HEARSAY_SECRET_FILE or the option secretFile of createNode'
+  "Give the node its cluster's secret, in HEARSAY_SECRET_FILE for `hearsay serve`, or in the option secretFile of createNode. For a new cluster, `hearsay secret` makes one"
 
 type Options = Pick<NodeSettings, 'listen' | 'resp'> & Pick<AccessOptions, 'secret' | 'secretFile'>
 
@@ -27,6 +28,8 @@ export async function refuseIfExposed(options: Options): Promise<void> {
 /** Only its addresses tell where a name leads: on Debian, for example, the name of the machine is 127.0.1.1. */
 async function isLoopbackOnly(host: string): Promise<boolean> {
   if (host === '') return false
+  // Deno may permit listening there, but no lookup.
+  if (host === 'localhost') return true
   const loopback = new BlockList()
   loopback.addSubnet('127.0.0.0', 8)
   loopback.addAddress('::1', 'ipv6')

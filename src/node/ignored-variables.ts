@@ -10,8 +10,8 @@ import { envName } from './setting-names.ts'
 /** Either of these options replaces both variables. */
 const SECRET_OPTIONS: readonly string[] = ['secret', 'secretFile']
 const CONSEQUENCES: Readonly<Record<string, string>> = {
-  secret: ', so the node accepts clients without a secret',
-  secretFile: ', so the node accepts clients without a secret',
+  secret: ', so the node has no secret',
+  secretFile: ', so the node has no secret',
   dataDir: ', so the node loses its data when it stops',
 }
 

@@ -25,6 +25,16 @@ it.each([
   expect(readdirSync(cwd)).toEqual(folders)
 })
 
+it('doctor takes a node that has used the default folder for one that is down', async () => {
+  const cwd = scratchFolder()
+  const node = serveIn(cwd)
+  const { host } = new URL(await urlOf(node.stdout))
+  await node.kill()
+  const doctor = spawnProgram(process.execPath, [PROGRAM, 'doctor', '--listen', host, '--timeout', '500'], { cwd })
+  const [, verdict] = await doctor.until(/^(\w+) +reach/m)
+  expect(verdict).toBe('fail')
+})
+
 it.each([[[]], [['--data-dir', 'data']]])('in a build output, the flags %j create no folder', async (flags) => {
   const cwd = join(scratchFolder(), '.next/standalone')
   mkdirSync(cwd, { recursive: true })

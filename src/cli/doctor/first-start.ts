@@ -1,9 +1,13 @@
 /** Distinguishes a cluster that has not been started yet from one that is down. Only the latter is a failure. */
 
+import type { HearsayError } from '../../core/errors.ts'
+import { type Finding, findingsOf } from '../../diagnosis/finding.ts'
 import type { NodeInspection } from '../../diagnosis/node-inspection.ts'
+import { refuseIfExposed } from '../../node/exposure.ts'
 import { isEveryInterface, parseListen } from '../../node/node-options.ts'
 import { linkUrl } from '../../transport/link-url.ts'
 import { bindError } from '../../transport/port-probe.ts'
+import type { AccessArgs } from '../io/io.ts'
 
 interface PlannedNode {
   readonly listen: string
@@ -26,6 +30,24 @@ export async function isBeforeFirstStart({ listen, seeds, dataDir }: PlannedNode
   if (dataDir !== undefined && (await mayHaveLog(dataDir))) return false
   for (const seed of seeds) if (await isOwnAddress(seed, port)) return true
   return seeds.length === 0
+}
+
+/** Only a warning, because the command may lack a secret that the node gets from its service manager. */
+export async function checkExposure({
+  listen,
+  secret,
+  secretFile,
+}: AccessArgs & PlannedNode): Promise<readonly Finding[]> {
+  try {
+    await refuseIfExposed({ listen, secret, secretFile, resp: undefined })
+    return []
+  } catch (error) {
+    // The check of the port reports an address that does not exist.
+    if ((error as HearsayError).code !== 'ERR_INVALID_ARGUMENT') return []
+    const what = `no secret is set, so a node refuses to listen at ${listen}`
+    const advice = "set HEARSAY_SECRET_FILE to a file with the cluster's secret"
+    return [findingsOf('access')('warn', what, advice, 'a-node-refuses-to-start-without-a-secret')]
+  }
 }
 
 /** Whether the nodes that have answered know a further member. An address that does not answer may be that member's. */

@@ -5,6 +5,8 @@ import { resolveFlags } from '../command/flags.ts'
 import { usage } from '../command/verb.ts'
 import type { Env } from '../io/io.ts'
 
+export const DEFAULT_FOLDER = './hearsay-data'
+
 export const IN_MEMORY_FLAG = {
   type: 'boolean',
   default: false,
@@ -28,7 +30,7 @@ const IN_MEMORY: FolderChoice = { kind: 'memory', dataDir: undefined }
 export function chooseFolder({ name, seeds, dataDir, inMemory }: FolderArgs, env: Env): FolderChoice {
   if (dataDir !== undefined) return inMemory ? chooseBetween(dataDir, env) : { kind: 'given', dataDir }
   if (inMemory) return IN_MEMORY
-  const usual = name === undefined ? './hearsay-data' : `./hearsay-data-${name}`
+  const usual = name === undefined ? DEFAULT_FOLDER : `${DEFAULT_FOLDER}-${name}`
   if (seeds.length === 0) return { kind: 'default', dataDir: usual }
   // The cluster waits for days for a member with a folder, so a pod that is replaced must not get one by default.
   throw usage(
@@ -44,5 +46,5 @@ function chooseBetween(dataDir: string, env: Env): FolderChoice {
   if (isFolderTyped && isMemoryTyped) throw usage('pass --data-dir or --in-memory, not both')
   if (isFolderTyped) return { kind: 'given', dataDir }
   if (isMemoryTyped) return IN_MEMORY
-  throw usage('HEARSAY_DATA_DIR and HEARSAY_IN_MEMORY are both set; remove one of them, or make it empty')
+  throw usage('HEARSAY_DATA_DIR and HEARSAY_IN_MEMORY are both set; make one of them empty, as in HEARSAY_DATA_DIR=')
 }
