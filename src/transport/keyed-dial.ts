@@ -149,6 +149,8 @@ export class KeyedDial {
       ciphers: TLS13_SUITES.join(':'),
       minVersion: 'TLSv1.3',
       maxVersion: 'TLSv1.3',
+      // Also under NODE_TLS_REJECT_UNAUTHORIZED=0, a certificate must end this attempt.
+      rejectUnauthorized: true,
       // Node.js calls this only if the server has ignored the key, and has shown a valid certificate instead.
       checkServerIdentity: () => Object.assign(new Error(FOREIGN_TLS), { code: 'CERT_REJECTED' }),
       pskCallback: () => ({ psk: secret.tls13LinkKey, identity: TLS13_PREFIX + secret.id }),

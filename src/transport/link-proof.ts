@@ -6,7 +6,14 @@
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
 import type { Secrets } from '../access/secret.ts'
-import { INTERCEPTED, OPEN_NODE, OTHER_SECRET, PLAIN_ANSWER, UNVERIFIED } from '../core/membership/dial-reasons.ts'
+import {
+  INTERCEPTED,
+  NODE_TLS_POLICY,
+  OPEN_NODE,
+  OTHER_SECRET,
+  OWN_TLS_POLICY,
+  UNVERIFIED,
+} from '../core/membership/dial-reasons.ts'
 import type { KeyedDial } from './keyed-dial.ts'
 
 /** In this header a node lists its secrets: their ids, and `none` if it needs no credentials. 0.9.0 does not send it. */
@@ -33,10 +40,10 @@ export function proofOfKey(response: IncomingMessage, secrets: Secrets, dial: Ke
   const result = dial.resultOn(response.socket)
   if (result === undefined) return { kind: 'refused', reason: INTERCEPTED }
   if (result !== 'plain') return { kind: 'keyed', secretId: result.id }
-  // `none` is no way around a TLS policy. It does permit a gateway that passes only plain HTTP.
+  // `none` is no way around a minimum version of TLS. It does permit a gateway, or a node under Deno, that has no pre-shared keys.
   const { refusal } = dial
-  const hasTlsFailed = refusal !== undefined && refusal !== PLAIN_ANSWER
-  if (hasTlsFailed && hasCommonSecret(secrets, secretsIn(response))) return { kind: 'refused', reason: refusal }
+  const isByPolicy = refusal === OWN_TLS_POLICY || refusal === NODE_TLS_POLICY
+  if (isByPolicy && hasCommonSecret(secrets, secretsIn(response))) return { kind: 'refused', reason: refusal }
   return { kind: 'unkeyed' }
 }
 

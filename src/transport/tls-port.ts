@@ -30,6 +30,8 @@ const HANDSHAKE = 0x16
 const HANDSHAKE_TIMEOUT_MS = 15_000
 const HANDSHAKE_TIMEOUT = 'ERR_TLS_HANDSHAKE_TIMEOUT'
 const NO_USABLE_SUITE = 'ERR_SSL_NO_CIPHER_MATCH'
+/** The fatal alert `handshake_failure`, as a TLS record. */
+const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40)
 const KEY_BYTES = 32
 const CLOCK: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
 
@@ -42,6 +44,8 @@ export class TlsPort {
   readonly #sockets = new Set<Socket>()
   /** The secret that each connection claims to have. Only a completed handshake proves the claim. */
   readonly #named = new WeakMap<object, string>()
+  /** The secret that each connection has proved in its first handshake. */
+  readonly #proved = new WeakMap<object, string>()
   /** The server that must listen. */
   readonly listener: Server
   #current: { readonly server: TlsServer; readonly secrets: Secrets; readonly certificate: unknown } | undefined
@@ -68,8 +72,7 @@ export class TlsPort {
 
   /** The id of the secret with which the connection has authenticated. */
   secretOf(socket: Socket): string | undefined {
-    // A handshake may name a secret and then continue with a certificate.
-    return isKeyed(socket) ? this.#named.get(socket) : undefined
+    return this.#proved.get(socket)
   }
 
   /** Closes all connections immediately. */
@@ -107,8 +110,16 @@ export class TlsPort {
       if (code !== NO_USABLE_SUITE) throw error
       const { remoteAddress: remote = '' } = socket
       this.#warnings.warn(remote, { code, remote }, handshakeFailureOf(code))
-      socket.destroy()
+      socket.end(HANDSHAKE_FAILURE, () => socket.destroy())
     }
+  }
+
+  /** Decides once, because during a renegotiation a socket reports a suite and a secret that nobody has proved yet. */
+  #secured(socket: TLSSocket): void {
+    // A handshake may name a secret and then continue with a certificate.
+    const id = isKeyed(socket) ? this.#named.get(socket) : undefined
+    if (id !== undefined) this.#proved.set(socket, id)
+    this.#serve(socket)
   }
 
   #keyFor(socket: TLSSocket, identity: string, secrets: Secrets): Buffer | null {
@@ -132,8 +143,8 @@ export class TlsPort {
         key: certificate?.pem,
         ciphers: CIPHERS,
         handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-        // A resumed session would not name its secret.
-        secureOptions: constants.SSL_OP_NO_TICKET,
+        // A resumed session would not name its secret, and a connection never changes what it has proved.
+        secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
         ...(HAS_KEYED_LINKS &&
           secrets.all.length > 0 && {
             // The hint lets the dialler choose a secret that both sides have.
@@ -141,7 +152,7 @@ export class TlsPort {
             pskCallback: (socket: TLSSocket, identity: string) => this.#keyFor(socket, identity, secrets),
           }),
       },
-      this.#serve,
+      (socket) => this.#secured(socket),
     )
     server.on('tlsClientError', ({ code }: Error & { code?: string }, socket) => {
       const { remoteAddress: remote = '' } = socket

@@ -257,7 +257,6 @@ describe('under a TLS policy, a link', () => {
   it.each([
     ['TLSv1.3', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' }, OWN_TLS_POLICY],
     ['TLSv1.2', { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_256_GCM_SHA384' }, NODE_TLS_POLICY],
-    ['TLSv1.2', { ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256:TLS_AES_256_GCM_SHA384' }, FOREIGN_TLS],
   ] as const)('from %s on names the policy of a node with %j, even with `none`', async (ownMin, policy, reason) => {
     replace(tls, 'DEFAULT_MIN_VERSION', ownMin)
     withNodePolicy(policy)
@@ -268,12 +267,27 @@ describe('under a TLS policy, a link', () => {
     expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('TLS policy'))
   })
 
+  it('needs `none` to reach a node that has TLS but no pre-shared keys, as under Deno', async () => {
+    withNodePolicy({ ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256:TLS_AES_256_GCM_SHA384' })
+    const { port } = await listenWith(accessOf(`${S} none`))
+    expect(await dial(port, closed)).toBe(REFUSED + FOREIGN_TLS)
+    expect(await dial(port, accessOf(`${S} none`))).toBe('open')
+  })
+
+  it('takes no certificate for a key, even if certificates are not verified', async () => {
+    vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const { port } = await listenWith(OPEN_ACCESS, CERTIFICATE)
+    expect(await dial(port, closed)).toBe(REFUSED + FOREIGN_TLS)
+    expect(await dial(port, accessOf(`${S} none`))).toBe('open')
+  })
+
   it('is refused by a node whose policy leaves no suite, which keeps running', async () => {
     withNodePolicy({ ciphers: 'PSK:!PSK' })
     const warn = vi.fn()
     const logger = { debug() {}, info() {}, warn, error() {} }
     const { port } = await witnessed({ tls: { ...closed, certificate: undefined }, logger })
-    expect(await dial(port, closed)).not.toBe('open')
+    expect(await dial(port, closed)).toBe(REFUSED + FOREIGN_TLS)
     expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('--tls-cipher-list'))
     expect(await dial(port, OPEN_ACCESS)).toBe('open')
   })
@@ -335,6 +349,18 @@ describe('a port with TLS', () => {
     }
     expect(links.length).toBeGreaterThan(0)
     expect(new Set(proved(links))).toEqual(new Set([undefined]))
+  })
+
+  it('refuses a renegotiation, in which a connection could claim a secret without proving it', async () => {
+    const { port } = await listenWith(closed, CERTIFICATE)
+    const socket = connectTls({ port, host: 'localhost', ca: LOCALHOST.cert, maxVersion: 'TLSv1.2' }).resume()
+    onTestFinished(() => void socket.destroy())
+    await once(socket, 'secureConnect')
+    const outcome = await new Promise((resolve) => {
+      socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
+      socket.renegotiate({}, () => resolve('renegotiated'))
+    })
+    expect(outcome).toBe('ERR_SSL_NO_RENEGOTIATION')
   })
 
   it('shows a new certificate to new connections', async () => {
