@@ -186,9 +186,8 @@ export class StoredSessions {
     if (found.kind !== 'live' || !hasLongerMaxAge(session, found.lifetime)) return
     const saved: Saved = { id, session: { ...found.session, cookie: session.cookie } }
     // If another write has come first, it has set the expiry too.
-    await this.#store
-      .put(key, saved, { ...options, ifVersion: found.lifetime.version })
-      .catch(ignore('ERR_VERSION_CHANGED'))
+    const put = (): Promise<unknown> => this.#store.put(key, saved, { ...options, ifVersion: found.lifetime.version })
+    await repeatIfUnknown(put).catch(ignore('ERR_VERSION_CHANGED'))
   }
 
   /** A repeated logout keeps the first marker, because the session that determined its lifetime is gone. */

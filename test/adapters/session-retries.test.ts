@@ -42,7 +42,12 @@ describe('after a write with an unknown outcome', () => {
     const store = (await startNode()).sub('session/')
     const sessions = open({ sub: () => store as never })
     await sessions.save('empty')
-    return { ...sessions, batch: vi.spyOn(store, 'batch'), touch: vi.spyOn(store, 'touch') }
+    return {
+      ...sessions,
+      batch: vi.spyOn(store, 'batch'),
+      touch: vi.spyOn(store, 'touch'),
+      put: vi.spyOn(store, 'put'),
+    }
   }
 
   it('a lost save is repeated', async () => {
@@ -64,6 +69,14 @@ describe('after a write with an unknown outcome', () => {
     touch.mockRejectedValueOnce(unknown)
     await renew(365 * 86_400_000)
     expect(touch).toHaveBeenCalledTimes(2)
+  })
+
+  it('a longer maxAge is stored', async () => {
+    const { put, renew, load } = await withSession()
+    put.mockRejectedValueOnce(unknown)
+    await renew(365 * 86_400_000)
+    expect(put).toHaveBeenCalledTimes(2)
+    expect(await load()).toMatchObject({ cookie: { originalMaxAge: 365 * 86_400_000 } })
   })
 
   it('the change of another request is kept, and the save fails', async () => {
