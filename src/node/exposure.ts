@@ -29,7 +29,7 @@ export async function refuseIfExposed(options: Options): Promise<void> {
 async function isLoopbackOnly(host: string): Promise<boolean> {
   if (host === '') return false
   // Deno may permit listening there, but no lookup.
-  if (host === 'localhost') return true
+  if (host === 'localhost' && 'deno' in process.versions) return true
   const loopback = new BlockList()
   loopback.addSubnet('127.0.0.0', 8)
   loopback.addAddress('::1', 'ipv6')

@@ -35,6 +35,15 @@ it('doctor takes a node that has used the default folder for one that is down', 
   expect(verdict).toBe('fail')
 })
 
+it('doctor checks the folder of a running node, even beside a default folder', async () => {
+  const cwd = scratchFolder()
+  mkdirSync(join(cwd, 'hearsay-data'))
+  const { host } = new URL(await urlOf(serveIn(cwd, '--data-dir', 'other').stdout))
+  const doctor = spawnProgram(process.execPath, [PROGRAM, 'doctor', '--listen', host], { cwd })
+  const [line] = await doctor.until(/^\w+ +folder .*\n/m)
+  expect(line).toContain(join(cwd, 'other'))
+})
+
 it.each([[[]], [['--data-dir', 'data']]])('in a build output, the flags %j create no folder', async (flags) => {
   const cwd = join(scratchFolder(), '.next/standalone')
   mkdirSync(cwd, { recursive: true })

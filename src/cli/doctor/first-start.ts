@@ -7,7 +7,8 @@ import { refuseIfExposed } from '../../node/exposure.ts'
 import { isEveryInterface, parseListen } from '../../node/node-options.ts'
 import { linkUrl } from '../../transport/link-url.ts'
 import { bindError } from '../../transport/port-probe.ts'
-import type { AccessArgs } from '../io/io.ts'
+import { variableText } from '../command/flags.ts'
+import type { AccessArgs, Env } from '../io/io.ts'
 
 interface PlannedNode {
   readonly listen: string
@@ -32,19 +33,23 @@ export async function isBeforeFirstStart({ listen, seeds, dataDir }: PlannedNode
   return seeds.length === 0
 }
 
-/** Only a warning, because the command may lack a secret that the node gets from its service manager. */
-export async function checkExposure({
-  listen,
-  secret,
-  secretFile,
-}: AccessArgs & PlannedNode): Promise<readonly Finding[]> {
+/**
+ * Whether a node that is not running would refuse to start without a secret. Only a warning, because the command may
+ * lack a secret that the node gets from its service manager.
+ */
+export async function checkExposure(
+  { listen, secret, secretFile }: AccessArgs & PlannedNode,
+  env: Env,
+): Promise<readonly Finding[]> {
+  const { host, port } = parseListen(listen)
+  if (!(await canListen(host, port))) return []
   try {
-    await refuseIfExposed({ listen, secret, secretFile, resp: undefined })
+    await refuseIfExposed({ listen, secret, secretFile, resp: variableText('resp', env) || undefined })
     return []
   } catch (error) {
     // The check of the port reports an address that does not exist.
     if ((error as HearsayError).code !== 'ERR_INVALID_ARGUMENT') return []
-    const what = `no secret is set, so a node refuses to listen at ${listen}`
+    const what = 'no secret is set, so a node refuses to listen on the network'
     const advice = "set HEARSAY_SECRET_FILE to a file with the cluster's secret"
     return [findingsOf('access')('warn', what, advice, 'a-node-refuses-to-start-without-a-secret')]
   }

@@ -5,8 +5,6 @@ import { resolveFlags } from '../command/flags.ts'
 import { usage } from '../command/verb.ts'
 import type { Env } from '../io/io.ts'
 
-export const DEFAULT_FOLDER = './hearsay-data'
-
 export const IN_MEMORY_FLAG = {
   type: 'boolean',
   default: false,
@@ -26,11 +24,15 @@ export type FolderChoice =
 
 const IN_MEMORY: FolderChoice = { kind: 'memory', dataDir: undefined }
 
+export function defaultFolder(name: string | undefined): string {
+  return name === undefined ? './hearsay-data' : `./hearsay-data-${name}`
+}
+
 /** Throws `ERR_USAGE`. */
 export function chooseFolder({ name, seeds, dataDir, inMemory }: FolderArgs, env: Env): FolderChoice {
   if (dataDir !== undefined) return inMemory ? chooseBetween(dataDir, env) : { kind: 'given', dataDir }
   if (inMemory) return IN_MEMORY
-  const usual = name === undefined ? DEFAULT_FOLDER : `${DEFAULT_FOLDER}-${name}`
+  const usual = defaultFolder(name)
   if (seeds.length === 0) return { kind: 'default', dataDir: usual }
   // The cluster waits for days for a member with a folder, so a pod that is replaced must not get one by default.
   throw usage(
@@ -46,5 +48,7 @@ function chooseBetween(dataDir: string, env: Env): FolderChoice {
   if (isFolderTyped && isMemoryTyped) throw usage('pass --data-dir or --in-memory, not both')
   if (isFolderTyped) return { kind: 'given', dataDir }
   if (isMemoryTyped) return IN_MEMORY
-  throw usage('HEARSAY_DATA_DIR and HEARSAY_IN_MEMORY are both set; make one of them empty, as in HEARSAY_DATA_DIR=')
+  throw usage(
+    'HEARSAY_DATA_DIR and HEARSAY_IN_MEMORY are both set; to keep the data, unset HEARSAY_IN_MEMORY; to stay in memory, set HEARSAY_DATA_DIR=',
+  )
 }
