@@ -80,7 +80,7 @@ export class HearsayError extends Error {
   readonly retryable: boolean
   /** Whether a write may have taken effect although the call failed. */
   readonly maybeApplied: boolean
-  /** With `ERR_NOT_ACKNOWLEDGED`: the number of members that had the write on their disks in time. */
+  /** With `ERR_NOT_ACKNOWLEDGED`: the number of members that confirmed the write in time. */
   readonly acks: number | undefined
 
   constructor(
