@@ -242,10 +242,6 @@ function versionChanged(): HearsayError {
   return new HearsayError('ERR_VERSION_CHANGED', 'the key does not have the expected version')
 }
 
-/**
- * Date conditions such as `If-Modified-Since` are ignored. A write may reach this node long after its timestamp, and a
- * reader that sends a later date would never see it.
- */
 type Conditions = Pick<HttpRequest['headers'], 'if-match' | 'if-none-match'>
 
 const LIST = /^\s*(\*|(W\/)?"[^"]*"(\s*,\s*(W\/)?"[^"]*")*)\s*$/

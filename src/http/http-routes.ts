@@ -11,6 +11,7 @@ import type { DashboardSettings } from '../diagnosis/cluster-views.ts'
 import { exposeMetrics, type MeteredNode } from '../metrics/metrics-registry.ts'
 import type { HttpAnswer, HttpRequest, OnHttp } from '../transport/http-requests.ts'
 import { type Admitted, checkStatusRight, type HttpAccessOptions, httpAccess } from './http-access.ts'
+import { refuseUnsupportedConditions } from './http-conditions.ts'
 import { errorAnswer, READ_METHODS, SAFE_HEADERS, wrongMethod } from './http-error.ts'
 import { answerKey, KEY_PATH } from './http-keys.ts'
 import { answerList } from './http-list.ts'
@@ -95,6 +96,7 @@ async function serve(
       throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
     if (client.notReady !== undefined) throw client.notReady
+    refuseUnsupportedConditions(request, route === 'key' && request.path !== KEY_PATH)
     if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
     if (route === 'key') {
       const { name } = client.rights

@@ -10,7 +10,7 @@ import { type KeyRange, prefixRange, rangeBehind } from '../../core/model/key-ra
 import { asMaybeApplied } from '../calls/call-options.ts'
 import { toRange } from '../calls/range-options.ts'
 import { warnIfPattern, warnOnce } from '../calls/warnings.ts'
-import type { DeletePrefixOptions, ScanOptions, Store, WriteOptions } from './store.ts'
+import type { BatchDelete, DeletePrefixOptions, ScanOptions, Store, WriteOptions } from './store.ts'
 import { STORE_PARTS, type StoreParts } from './store-parts.ts'
 
 /** The number of keys per batch. A node deletes this many in less than 10 ms. */
@@ -65,19 +65,11 @@ export async function deleteRange<V>(
   const isExcluded = excludedKeys(store, range)
   let rest = range
   let deleted = 0
-  const deleteAll = async (deletes: readonly { type: 'del'; key: string }[]): Promise<void> => {
-    try {
+  const deleteAll = (step: readonly BatchDelete[]): Promise<void> =>
+    inAcceptedBatches(step, async (deletes) => {
       await store.batch(deletes, { ack, signal, timeout })
       deleted += deletes.length
-    } catch (error) {
-      // The keys may hold merged values with more elements than the node can remove at once.
-      const isTooLarge = error instanceof HearsayError && error.code === 'ERR_BATCH_TOO_LARGE'
-      if (!isTooLarge || deletes.length === 1) throw error
-      const half = Math.ceil(deletes.length / 2)
-      await deleteAll(deletes.slice(0, half))
-      await deleteAll(deletes.slice(half))
-    }
-  }
+    })
   try {
     while (deleted < limit) {
       const wanted = Math.min(limit - deleted, STEP_KEYS * STEPS_IN_FLIGHT_MAX)
@@ -98,6 +90,25 @@ export async function deleteRange<V>(
   } catch (error) {
     if (deleted === 0 || !(error instanceof HearsayError) || error.maybeApplied) throw error
     throw asMaybeApplied(error)
+  }
+}
+
+/**
+ * Writes deletes that need not be atomic, and halves them while the node refuses them as too large. Their keys may hold
+ * merged values with more elements than it can remove at once.
+ */
+export async function inAcceptedBatches(
+  deletes: readonly BatchDelete[],
+  write: (batch: readonly BatchDelete[]) => Promise<void>,
+): Promise<void> {
+  try {
+    await write(deletes)
+  } catch (error) {
+    const isTooLarge = error instanceof HearsayError && error.code === 'ERR_BATCH_TOO_LARGE'
+    if (!isTooLarge || deletes.length === 1) throw error
+    const half = Math.ceil(deletes.length / 2)
+    await inAcceptedBatches(deletes.slice(0, half), write)
+    await inAcceptedBatches(deletes.slice(half), write)
   }
 }
 

@@ -4,7 +4,7 @@ import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 import type { ByteStore, MessageSink, WatchHandle, WatchSink } from './byte-store.ts'
-import type { StoreEntry } from './store.ts'
+import type { StoreEntry, WriteOptions } from './store.ts'
 
 /** `undefined`: the key has no value. */
 export type FoundEntry = StoreEntry<unknown> | 'undecodable' | undefined
@@ -33,6 +33,11 @@ export interface StoreParts<V = unknown> {
   ): Pick<WatchHandle, 'ageMs' | 'stop'>
   /** As `subscribe` of the byte store, with the channel names of this store. It fails when the store closes. */
   subscribe(prefix: string, sink: MessageSink, fail: (error: HearsayError) => void): () => void
+  /**
+   * Ends the deletion of a range, in which `deleted` keys were found. Earlier writes may have deleted others, so it
+   * waits until `ack` members have all writes that the node has.
+   */
+  confirmDeletes(deleted: number, options: WriteOptions): Promise<void>
 }
 
 /** A global symbol, because a bundle may contain several copies of this module. */

@@ -63,8 +63,8 @@ export class JoinedAdditions {
     const [change] = changes
     if (change?.kind !== 'add' || change.reverts !== undefined || changes.length > 1) return false
     const { key, element, by, ifVersion } = change
-    if (options?.idempotencyKey !== undefined || ifVersion !== undefined || !Number.isSafeInteger(this.#by + by))
-      return false
+    const isConditional = ifVersion !== undefined || options?.condition !== undefined
+    if (options?.idempotencyKey !== undefined || isConditional || !Number.isSafeInteger(this.#by + by)) return false
     return Number.isSafeInteger((this.sumOf(key, element, storeChanges) ?? Number.NaN) + by)
   }
 

@@ -1,4 +1,4 @@
-/** `WAIT`: waits until this node's writes are durable, and therefore visible, on the given number of other nodes. */
+/** `WAIT`: waits until the writes that this node has are durable, and therefore visible, on the given number of other nodes. */
 
 import { type Ledger, OVERDUE_WRITE_BYTES } from '../../budget/ledger.ts'
 import { HearsayError } from '../../core/errors.ts'

@@ -41,7 +41,7 @@ import { readCursor, readProgress } from './cursor-codec.ts'
 import { ID_MAX, type MessageLayouts } from './field-layout.ts'
 import type { Request } from './messages.ts'
 import { BY_HAND, type FieldTypes, REQUESTS } from './requests.ts'
-import { readWrite, WRITE_FIELDS } from './write-codec.ts'
+import { OPTIONAL_WRITE_FIELDS, readWrite, WRITE_FIELDS } from './write-codec.ts'
 
 const ID = integer(1, ID_MAX)
 const SCORE_BYTES_MAX = 32
@@ -112,7 +112,8 @@ function readLeaseMs(reader: FrameReader): number | undefined {
 /** Indexed by the type number of the request. */
 export const REQUEST_LAYOUTS: MessageLayouts<Request> = Object.fromEntries(
   Object.entries(REQUESTS).map(([kind, { type, fields }]) => {
-    if (fields === BY_HAND) return [type, { fields: WRITE_FIELDS, read: readWrite }]
+    if (fields === BY_HAND)
+      return [type, { fields: WRITE_FIELDS, optionalFields: OPTIONAL_WRITE_FIELDS, read: readWrite }]
     const readers = Object.fromEntries(Object.entries(fields).map(([name, type]) => [name, FIELDS[type]]))
     const read = (reader: FrameReader, id: number): Request => readFields(readers, reader, { kind, id })
     return [type, { fields: widthOf(readers), read }]

@@ -20,18 +20,31 @@ import type { Request } from './messages.ts'
 type WriteMessage = Extract<Request, { kind: 'write' }>
 
 export const WRITE_FIELDS = 4
+/** The condition of the whole write. */
+export const OPTIONAL_WRITE_FIELDS = 1
 /** The `ack` of an agreed write. */
 const AGREED = -2
 
 export function packWrite(type: number, message: WriteMessage): Packable[] {
-  const { id, changes, ack, agree, withinMs, triedForMs, triedAtRun } = message
+  const { id, changes, ack, agree, withinMs, triedForMs, triedAtRun, condition } = message
   const tried = triedForMs === undefined || triedAtRun === undefined ? triedForMs : [triedForMs, triedAtRun]
-  return [type, id, (writer) => writeChanges(writer, changes), agree ? AGREED : packAck(ack), withinMs, tried]
+  const packed: Packable[] = [
+    type,
+    id,
+    (writer) => writeChanges(writer, changes),
+    agree ? AGREED : packAck(ack),
+    withinMs,
+    tried,
+  ]
+  if (condition !== undefined) packed.push(packCondition(condition))
+  return packed
 }
 
-export function readWrite(reader: FrameReader, id: number): WriteMessage {
+export function readWrite(reader: FrameReader, id: number, fields: number): WriteMessage {
   const changes = readChanges(reader)
   const ack = reader.integer(AGREED, ACKS_MAX, 'ack')
+  const awaitsMembers = ack !== AGREED && ack !== 1
+  if (changes.length === 0 && !awaitsMembers) reader.fail('a change in a write')
   if (ack !== AGREED && changes.some(keepsExpiry)) reader.fail('a ttlMs from 1 in a write that is not agreed')
   const withinMs = reader.skipNil() ? undefined : reader.integer(0, WITHIN_MS_MAX, 'withinMs')
   const namesRun = reader.isArray
@@ -46,6 +59,7 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
     withinMs,
     triedForMs: isFirstAttempt ? undefined : reader.integer(0, TRIED_MS_MAX, 'triedForMs'),
     triedAtRun: namesRun ? readLabel(reader, 'run') : undefined,
+    condition: fields > WRITE_FIELDS ? readCondition(reader) : undefined,
   }
 }
 
@@ -101,7 +115,6 @@ function packAck(ack: Ack = 1): Packable {
 
 function readChanges(reader: FrameReader): readonly Change[] {
   const length = reader.arrayLength(CHANGES_MAX, 'changes')
-  if (length === 0) reader.fail('a change in a write')
   const changes = new Array<Change>(length)
   for (let i = 0; i < length; i++) {
     const fields = reader.arrayLength(7, 'change')
