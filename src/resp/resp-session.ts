@@ -33,7 +33,8 @@ import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './si
 import { type Execution, Transaction } from './transaction.ts'
 import { checkLimits, rewritingChangesOf, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
-import { checkRoomForElements, turnWeightMax } from './write-parts.ts'
+import { arePredicted, estimateSize } from './transaction-size.ts'
+import { checkRoomForElements, checkSize, turnWeightMax } from './write-parts.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
@@ -564,9 +565,14 @@ export class RespSession implements Subscriber, Holder {
       throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(cause)}`, { cause })
     }
     try {
+      const { execution } = this
+      const predicted = arePredicted(commands)
       this.writer.array(commands.length)
-      this.execution.batch.run(() => {
-        for (const { args } of commands) this.#runCommand(args, false)
+      execution.batch.run(() => {
+        for (const [at, { args }] of commands.entries()) {
+          execution.isCommandPredicted = predicted[at] === true
+          this.#runCommand(args, false)
+        }
         // The last commands may still be in an open batch, which belongs to the transaction too.
         this.writes.end()
       })
@@ -589,10 +595,12 @@ export class RespSession implements Subscriber, Holder {
       weight += copied
       checkRoomForElements(weight, budget)
     }
+    const size = estimateSize(writes, api.reads, prefersMarkers)
+    checkSize(size)
     const batch = api.admitBatch(planOf(writes, api.reads))
     const repeatedBytes = repeatedBytesOf(writes, api.reads)
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
-    return { batch, incremented, prefersMarkers, rewriteBytes: 0 }
+    return { batch, incremented, prefersMarkers, rewriteBytes: 0, size, isCommandPredicted: true }
   }
 
   /** Throws unless this turn has room to change additional elements of this total weight. */

@@ -11,7 +11,7 @@ import type { Args } from './request-parser.ts'
 import { CHANGES_EXPIRY, COPIES_VALUE, mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
 import { checkChangeCount, elementWeight } from './write-parts.ts'
 
-const REMOVES_ELEMENTS = /^(hdel|srem|zrem)$/
+export const REMOVES_ELEMENTS: RegExp = /^(hdel|srem|zrem)$/
 const REMOVES_VALUES = /^(del|unlink|m?set|p?setex|copy|rename(nx)?|.*store)$/
 
 /** Throws the error with which a command that adds data would fail. */
@@ -80,7 +80,7 @@ function putsOf({ args, keys }: PlannedWrite): readonly Change[] {
   return Array.from(values, ([key, value = Buffer.alloc(0)]) => ({ kind: 'put', key, value }))
 }
 
-function addedElementsOf({ name, args }: PlannedWrite): { type: CollectionType; names: Args } | undefined {
+export function addedElementsOf({ name, args }: PlannedWrite): { type: CollectionType; names: Args } | undefined {
   const rest = args.slice(2)
   if (name === 'sadd') return { type: 'set', names: rest }
   if (name.startsWith('h')) return { type: 'map', names: rest.filter((_, index) => index % 2 === 0) }

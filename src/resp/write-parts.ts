@@ -1,13 +1,15 @@
 /**
- * Splits a command that is too large for a single write. Earlier parts are not rolled back if a later one is refused,
- * so everything is validated first. Otherwise `RENAME` could delete a value that it had copied only partly.
+ * Divides a large command into several writes, which share one log record. Earlier parts are not rolled back if a later
+ * one is refused, so everything is validated first. Otherwise `RENAME` could delete a value that it had copied only partly.
  */
 
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import { BATCH_ENTRIES_MAX, BATCH_TOO_LARGE } from '../core/model/batch-size.ts'
 import { checkElement } from '../core/model/hidden-key.ts'
 import { type Change, changeSize } from '../core/model/write-request.ts'
 import type { Content } from '../core/values/counter.ts'
 import { ELEMENT_WRITE_BYTES, elementWriteBytes } from '../core/values/element-cost.ts'
+import type { SizeEstimate } from '../core/values/size-estimate.ts'
 import { SizeRefusal } from './size-refusal.ts'
 
 /** The limits of one part, which are well within those of a write. */
@@ -15,12 +17,6 @@ export const PART_CHANGES = 1_000
 const PART_BYTES = 2 * 1024 * 1024
 const WRITE_CHANGES_MAX = 10_000
 const WRITE_BYTES_MAX = 4 * 1024 * 1024
-/**
- * The limits of one command. All its parts are written in one turn, which blocks the node and can log at most 64 MiB.
- */
-export const COMMAND_CHANGES_MAX = 250_000
-const COMMAND_MIB_MAX = 48
-const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
 
 /** A copied value goes into the store and into the log. */
 const VALUE_COPIES = 2
@@ -29,7 +25,16 @@ const sizeOf = (change: Change): number => changeSize(change) + ('element' in ch
 
 /** Throws for too many elements, before a command spends memory on reading them. */
 export function checkChangeCount(elements: number): void {
-  if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
+  if (elements > BATCH_ENTRIES_MAX) throw tooLarge()
+}
+
+/** Throws if the writes would not fit into one log record. */
+export function checkSize({ isTooLarge }: SizeEstimate): void {
+  if (isTooLarge) throw tooLarge()
+}
+
+function tooLarge(): SizeRefusal {
+  return new SizeRefusal(`ERR ${BATCH_TOO_LARGE.reason}`)
 }
 
 /** The number of short elements that need as much memory as this one. `content`: given if it comes from the store. */
@@ -59,8 +64,7 @@ export function partsOf(changes: readonly Change[]): readonly (readonly Change[]
   const areDeletes = changes.length > PART_CHANGES && changes.every(({ kind }) => kind === 'delete')
   const isTooLarge = changes.length > WRITE_CHANGES_MAX || bytes > WRITE_BYTES_MAX
   if (!areDeletes && !(isTooLarge && changes.some((change) => 'element' in change))) return undefined
-  if (!areDeletes && (changes.length > COMMAND_CHANGES_MAX || bytes > COMMAND_MIB_MAX * 1024 * 1024))
-    throw new SizeRefusal(TOO_LARGE)
+  checkChangeCount(changes.length)
   const parts: Change[][] = [[]]
   let partBytes = 0
   for (const change of changes) {

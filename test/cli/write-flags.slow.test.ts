@@ -24,6 +24,11 @@ describe('--ack', () => {
     expect(await node.get('k')).toBe(1)
     expect(JSON.parse(asJson.stderr)).toMatchObject({ error: { code: 'ERR_NOT_ACKNOWLEDGED', acks: 1 } })
   })
+
+  it('applies to a delete by prefix that finds no key', async () => {
+    const { stderr } = await run(['del', '--prefix', 'none/', '--yes', '--ack', '2', '--json'], { env })
+    expect(stderr).toContain('ERR_NOT_ACKNOWLEDGED')
+  })
 })
 
 describe('--if-version', () => {

@@ -66,19 +66,12 @@ export class OwnManifest {
   takeChanges(): readonly ComputedChange[] {
     if (!this.isDue) return []
     this.#hasNews = false
-    return [this.#putWith(this.#gaps)]
+    return [this.#put()]
   }
 
-  /** The rule `split`. The caller must write the returned change, and the next `takeChanges` withdraws its gap. */
-  withProvisionalGap(atMs: number): ComputedChange {
-    this.noteWrite(atMs)
-    this.#hasNews = true
-    return this.#putWith([...this.#gaps, { cause: 'batch', prefix: '', fromMs: atMs, toMs: atMs + LEAD_MS }])
-  }
-
-  #putWith(gaps: readonly Gap[]): ComputedChange {
+  #put(): ComputedChange {
     const { historyPrefixes: prefixes, historyKeepMs: keepMs } = this.#options
-    const manifest: Manifest = { prefixes, keepMs, gaps }
+    const manifest: Manifest = { prefixes, keepMs, gaps: this.#gaps }
     this.#expiresAt = this.#neededUntilMs + keepMs
     return { kind: 'putUntil', key: this.#key, value: encodeJson(manifest), expiresAt: this.#expiresAt }
   }

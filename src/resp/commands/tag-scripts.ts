@@ -4,12 +4,13 @@
  * finds it.
  */
 
+import { BATCH_ENTRIES_MAX } from '../../core/model/batch-size.ts'
 import type { Change } from '../../core/model/write-request.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { unpooledCopy } from '../unpooled.ts'
-import { COMMAND_CHANGES_MAX, PART_CHANGES } from '../write-parts.ts'
+import { PART_CHANGES } from '../write-parts.ts'
 import { at, inWrites } from './definition.ts'
 import { weightOf } from './element-loading.ts'
 import { collectionAt, keyFor, removalsOf } from './elements.ts'
@@ -47,8 +48,8 @@ export function invalidateTag(session: RespSession, arg: Buffer, args: Args): vo
 
 /** Tags list their entries without the key prefix, which the first argument gives as a Lua pattern. */
 export function flushTagged(session: RespSession, _: Buffer, args: Args, entries: Args): void {
-  if (entries.length * args.length > COMMAND_CHANGES_MAX)
-    throw new RespError(`ERR one script removes at most ${COMMAND_CHANGES_MAX} entries from their tags`)
+  if (entries.length * args.length > BATCH_ENTRIES_MAX)
+    throw new RespError(`ERR one script removes at most ${BATCH_ENTRIES_MAX} entries from their tags`)
   const prefix = at(args, 0).toString().replaceAll('%-', '-')
   const members = entries.map((key) => [key.toString().replaceAll(prefix, ''), 0] as const)
   const tags = args.slice(1).map((tag) => keyFor(session, tag, 'ranking'))

@@ -169,34 +169,13 @@ it('a node offers room for the revisions of a revert only while its disk has spa
   expect(roomBytesWith(false)).toBeGreaterThan(0)
 })
 
-describe('a batch that takes several log records', () => {
+it('the largest batch shares one record with its revisions', () => {
   const large = 'v'.repeat(2 ** 20)
-  const writes = Array.from({ length: 18 }, (_, at) => [
-    put(`shop/${at}`, '1'),
-    put(`other/${at}`, large),
-    put('other/last', '1'),
-  ])
-  const afterCrash = ({ records }: ReplicaBench) => ReplicaBench.ready('a', { log: records.slice(0, -1) })
-
-  it('leaves a gap only if a crash interrupts it', () => {
-    const a = recording()
-    a.write('shop/k', '1')
-    a.writeAll(writes.flat())
-    expect(revisions(a)).toHaveLength(1 + writes.length)
-    expect(causes(a)).toEqual([])
-    expect(causes(afterCrash(a))).toEqual(['batch'])
-  })
-
-  it('keeps each write of a transaction with its revisions', () => {
-    const a = recording()
-    for (const [op, changes] of writes.entries())
-      a.step({ kind: 'write', op, changes, options: { isLaterPart: op > 0 } })
-    a.endTurn()
-    const restarted = afterCrash(a)
-    const surviving = restarted.replica.store.all().filter(({ key }) => key.startsWith('shop/'))
-    expect(surviving).toHaveLength(15)
-    expect(revisions(restarted)).toHaveLength(15)
-  })
+  const a = recording()
+  const recordsBefore = a.records.length
+  a.writeAll(Array.from({ length: 16 }, (_, at) => [put(`shop/${at}`, '1'), put(`other/${at}`, large)]).flat())
+  expect(revisions(a)).toHaveLength(16)
+  expect(a.records.slice(recordsBefore).filter(({ kind }) => kind === 'write')).toHaveLength(1)
 })
 
 describe('with a memory limit', () => {

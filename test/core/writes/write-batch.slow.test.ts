@@ -1,9 +1,8 @@
-/** The writes of one turn are sent in few pieces. The writes of one caller are split only if they exceed a frame. */
+/** The writes of one turn are sent in few pieces. The writes of one call are never split. */
 
 import { describe, expect, it } from 'vitest'
 import { liveEntry } from '../../../src/core/model/entry.ts'
 import { WriteBatch } from '../../../src/core/writes/write-batch.ts'
-import { ENTRIES_MAX } from '../../../src/wire/encoding/limits.ts'
 import { PEER_ORIGIN } from '../../support/peer.ts'
 
 /** The sizes of the pieces for batches with these numbers of entries. By default, each entry has 100 bytes. */
@@ -12,6 +11,7 @@ function piecesOf(batches: readonly number[], bytesMax: number, value = new Uint
   const ops: number[] = []
   let time = 0
   for (const size of batches) {
+    writeBatch.beginCall()
     for (let i = 0; i < size; i++) writeBatch.add(liveEntry('key', ++time, PEER_ORIGIN, value))
     writeBatch.addCaller(time, { time, origin: PEER_ORIGIN })
     ops.push(time)
@@ -34,12 +34,11 @@ describe('the writes of a turn', () => {
     expect(piecesOf([12], 500)).toEqual([12])
   })
 
-  it('are split within a batch that might not fit into a frame', () => {
-    expect(piecesOf([170_000], 500)).toEqual([167_773, 2_227])
+  it('leave a whole piece to a batch with the most bytes', () => {
+    expect(piecesOf([2, 178_257, 2], 500)).toEqual([2, 178_257, 2])
   })
 
-  it('are split within a batch of more small entries than a message may have', () => {
-    const pieces = piecesOf([ENTRIES_MAX + 1], 500, new Uint8Array(0))
-    expect(Math.max(...pieces)).toBeLessThanOrEqual(ENTRIES_MAX)
+  it('leave a whole piece to a batch with the most entries', () => {
+    expect(piecesOf([2, 200_000, 2], 500, new Uint8Array(0))).toEqual([2, 200_000, 2])
   })
 })

@@ -1,0 +1,130 @@
+/** On every interface, a batch that exceeds one log record is refused, and deletions that are not atomic still work. */
+
+import { describe, expect, it } from 'vitest'
+import { run } from '../cli/command.ts'
+import { redis } from '../resp/redis-socket.ts'
+import { startRedisNode } from '../support/nodes.ts'
+
+const ROOMY = { memoryBytesMax: 2 ** 30, respAllow: ['flush', 'local'] } as const
+const TOO_LARGE = /one atomic write changes at most/
+const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at)
+const KEYS = range(80).map((at) => `sets/${at}`)
+const DELETES = KEYS.map((key) => ({ type: 'del', key }) as const)
+const MEMBERS = range(250).map((at) => String(at).padEnd(950, 'x'))
+const MIB = 'x'.repeat(2 ** 20)
+
+/** Each set is small, so its delete writes an entry for each member. Together these have 19 MB. */
+async function startWithSets() {
+  const node = await startRedisNode(ROOMY)
+  for (const key of KEYS) await node.set(key).add(...MEMBERS)
+  return node
+}
+
+async function exec(url: string, commands: string[][]): Promise<unknown[]> {
+  const replies = await redis(url).multi(commands).exec()
+  return (replies ?? []).map(([error, reply]) => error?.message ?? reply)
+}
+
+describe('with many small sets,', () => {
+  it('the batch of an embedded node is refused', async () => {
+    const node = await startWithSets()
+    await expect(node.batch(DELETES)).rejects.toMatchObject({ code: 'ERR_BATCH_TOO_LARGE', maybeApplied: false })
+    expect(await node.count()).toBe(KEYS.length)
+  })
+
+  it('deletePrefix of an embedded node works', async () => {
+    expect(await (await startWithSets()).deletePrefix('sets/')).toBe(KEYS.length)
+  })
+
+  it('hearsay del --prefix works', async () => {
+    const node = await startWithSets()
+    await run(['del', '--prefix', 'sets/', '--yes'], { env: { HEARSAY_URL: node.url } })
+    expect(await node.count()).toBe(0)
+  })
+
+  it('FLUSHALL works', async () => {
+    const node = await startWithSets()
+    await redis(node.redisUrl).flushall()
+    expect(await node.count()).toBe(0)
+  })
+
+  it('a transaction that touches them all is refused', async () => {
+    const node = await startWithSets()
+    const commands = [['set', 'first', '1'], ...KEYS.map((key) => ['expire', key, '600'])]
+    await expect(exec(node.redisUrl, commands)).rejects.toThrow(TOO_LARGE)
+    expect(await node.has('first')).toBe(false)
+  })
+})
+
+describe('a transaction', () => {
+  it.each([
+    ['strings', range(18).map((at) => ['set', `k${at}`, MIB])],
+    ['fields', range(18).map((at) => ['hset', 'k', `f${at}`, MIB])],
+    ['renamed fields', [...range(9).map((at) => ['hset', 'k', `f${at}`, MIB]), ['rename', 'k', 'other']]],
+    ['copies', [['set', 'k', MIB], ...range(17).map((at) => ['copy', 'k', `k${at}`])]],
+    [
+      'new sets and their expiries',
+      KEYS.slice(0, 40).flatMap((key) => [
+        ['sadd', key, ...MEMBERS],
+        ['expire', key, '600'],
+      ]),
+    ],
+  ])('with too many %s is refused as a whole', async (_, commands) => {
+    const node = await startRedisNode(ROOMY)
+    await expect(exec(node.redisUrl, commands)).rejects.toThrow(TOO_LARGE)
+    expect(await node.count()).toBe(0)
+  })
+
+  it.each([
+    [
+      '16 MiB of strings and their expiries',
+      range(16).flatMap((at) => [
+        ['set', `k${at}`, MIB],
+        ['expire', `k${at}`, '600'],
+      ]),
+    ],
+    [
+      'many renewals of one counter',
+      range(5_000).flatMap(() => [
+        ['hincrby', 'k', 'f', '1'],
+        ['expire', 'k', '600'],
+      ]),
+    ],
+    [
+      'many renewals of a growing set',
+      range(5_000).flatMap((at) => [
+        ['sadd', 'k', `${at}`],
+        ['expire', 'k', '600'],
+      ]),
+    ],
+  ])('with %s is applied', async (_, commands) => {
+    const node = await startRedisNode(ROOMY)
+    expect((await exec(node.redisUrl, commands)).at(-1)).toBe(1)
+  })
+
+  it('keeps the room of its other commands if a script or a store exceeds the rest', async () => {
+    const node = await startRedisNode(ROOMY)
+    await redis(node.redisUrl).zadd('source', ...range(3_000).flatMap((at) => [at, String(at).padEnd(900, 'x')]))
+    const commands = [['zunionstore', 'copy', '1', 'source'], ...range(16).map((at) => ['set', `k${at}`, MIB])]
+    expect(await exec(node.redisUrl, commands)).toEqual([
+      expect.stringMatching(TOO_LARGE),
+      ...range(16).map(() => 'OK'),
+    ])
+  })
+})
+
+describe('a command in several writes', () => {
+  it('is refused as a whole', async () => {
+    const node = await startRedisNode(ROOMY)
+    const fields = range(18).flatMap((at) => [`f${at}`, MIB])
+    await expect(redis(node.redisUrl).hset('k', ...fields)).rejects.toThrow(TOO_LARGE)
+    expect(await node.has('k')).toBe(false)
+  })
+
+  it('leaves the source of a refused RENAME', async () => {
+    const client = redis((await startRedisNode(ROOMY)).redisUrl)
+    for (const at of range(18)) await client.hset('k', `f${at}`, MIB)
+    await expect(client.rename('k', 'other')).rejects.toThrow(TOO_LARGE)
+    expect(await client.keys('*')).toEqual(['k'])
+  })
+})
