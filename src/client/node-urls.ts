@@ -2,7 +2,7 @@
 
 import { invalidArgument } from '../core/errors.ts'
 import { isAddress } from '../transport/link-url.ts'
-import { kindOf } from './codecs/codec.ts'
+import { kindOf } from './codecs/kinds.ts'
 
 export const URLS_MAX = 256
 

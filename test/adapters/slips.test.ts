@@ -29,8 +29,6 @@ it.each<Slip>([
   ['type Number', (kv) => kv.counter('a').set(1, 5_000)],
   ['second argument', (kv) => kv.count({ prefix: 'a' }, { lt: 'ab' })],
   ['not a pattern', (kv) => kv.deletePrefix('a/*')],
-  // A process that has written many values searches only a sample.
-  ['await it first', (kv) => kv.batch(Array(101).fill({ ...put('a'), value: { users: [Promise.resolve(1)] } }))],
   ['write all keys', (kv) => kv.token({ name: 'a', write: '' })],
   ['conflicts ignores the option key', (kv) => kv.conflicts({ key: 'a' })],
   ['backup ignores the option prefix', (kv) => kv.backup({ prefix: 'a' })],

@@ -6,7 +6,8 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { fitsUtf8 } from '../../core/model/key.ts'
-import { warnOfLostContents } from './lost-contents.ts'
+import { isBytes, kindOf } from './kinds.ts'
+import { type LostContents, lostContentsOf } from './lost-contents.ts'
 import { decodeText, encodeIntoPool, encodeText } from './utf8.ts'
 
 /**
@@ -33,6 +34,8 @@ const REMEDIES = new Map([
   ['Promise', 'await it first'],
 ])
 
+const MSGPACK_KINDS = new Set(['Map', 'Set', 'Uint8Array'])
+
 /** A schema library may list a problem for each element of a large value. The error's `cause` has them all. */
 const REASON_CHARS_MAX = 1_000
 
@@ -44,8 +47,9 @@ const strictCodecs = new WeakSet<object>()
  * functions, promises and circular objects. It also rejects Map, Set, bytes, bigints, NaN and infinite numbers, which
  * the codec of `hearsay/msgpack` supports.
  *
- * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, NaN becomes null, and a field
- * with `undefined` is omitted. A promise, Map or Set becomes `{}`, usually with a warning.
+ * Inside an object or array, it rejects objects whose contents would be lost, such as a Map, Set, promise, error,
+ * iterator, `Buffer` or typed array, and the message gives their path. Otherwise the rules of `JSON.stringify` apply: a
+ * date becomes text, NaN becomes null, and a field with `undefined` is omitted. Getters and `toJSON` may run twice.
  */
 export const json: JsonCodec = builtInCodec<unknown>({
   name: 'json',
@@ -64,11 +68,23 @@ function jsonTextOf(value: unknown): string {
   // For a bigint without `toJSON`, `JSON.stringify` would throw an error that does not suggest another codec.
   const isRefused = ArrayBuffer.isView(value) || (typeof value === 'bigint' && !hasJsonForm(value))
   const text = isRefused ? undefined : JSON.stringify(value)
-  const isBlank = text === '{}' || text === 'null'
-  if (text !== undefined && !isBlank) warnOfLostContents(value, text)
-  if (text !== undefined && (!isBlank || hasJsonForm(value))) return text
+  if (text === undefined || (text === 'null' && !hasJsonForm(value))) throw noJsonForm(value)
+  const lost = lostContentsOf(value, text)
+  if (lost === undefined) return text
+  throw lost.path === '' ? noJsonForm(lost.object) : noNestedJsonForm(lost)
+}
+
+function noJsonForm(value: unknown): HearsayError {
   const kind = kindOf(value)
-  throw invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)
+  return invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)
+}
+
+function noNestedJsonForm({ object, path }: LostContents): HearsayError {
+  const kind = kindOf(object)
+  const remedy = MSGPACK_KINDS.has(kind)
+    ? 'convert it, or use the codec msgpack'
+    : `${REMEDIES.get(kind) ?? 'convert it'}, because the codec msgpack cannot hold it either`
+  return invalidValue(`JSON cannot hold the ${kind} at ${shortened(path)}; ${remedy}`)
 }
 
 function hasJsonForm(value: unknown): boolean {
@@ -82,19 +98,6 @@ export function textOf(stored: Uint8Array): string | undefined {
   } catch {
     return undefined
   }
-}
-
-/** Returns `Map`, `Promise` and so on, `Object` also for instances of a user's class, and a number as text. */
-export function kindOf(value: unknown): string {
-  return typeof value === 'number' ? String(value) : Object.prototype.toString.call(value).slice(8, -1)
-}
-
-/**
- * Whether the value is a `Uint8Array` of any realm. jsdom replaces the global class, so `instanceof` fails there for
- * Node.js buffers and for the output of `TextEncoder`.
- */
-export function isBytes(value: unknown): value is Uint8Array {
-  return value instanceof Uint8Array || kindOf(value) === 'Uint8Array'
 }
 
 /** Strings as UTF-8. Refuses strings that are not well-formed Unicode with `ERR_INVALID_VALUE`. */
@@ -176,7 +179,11 @@ function withReason(message: string, thrown: unknown): string {
   const text: unknown = (thrown as Error | undefined)?.message ?? thrown
   const reason = typeof text === 'string' ? text.replace(/\s+/g, ' ').trim() : ''
   if (reason === '') return message
-  return `${message}: ${reason.length > REASON_CHARS_MAX ? `${reason.slice(0, REASON_CHARS_MAX)}…` : reason}`
+  return `${message}: ${shortened(reason)}`
+}
+
+function shortened(text: string): string {
+  return text.length > REASON_CHARS_MAX ? `${text.slice(0, REASON_CHARS_MAX)}…` : text
 }
 
 function invalidValue(message: string, cause?: unknown): HearsayError {

@@ -1,29 +1,98 @@
-/** Warns about a promise, Map or Set inside a JSON value, which `JSON.stringify` turns into `{}`. */
+/** Finds objects that keep their contents elsewhere than in their fields, which is all that JSON stores of them. */
 
-import { warnOnce } from '../calls/warnings.ts'
+import { kindOf } from './kinds.ts'
 
-/** After this many values, only a sample is searched, so that a busy process pays nothing measurable. */
-const SEARCHES_FREE = 10_000
-const SEARCH_EVERY = 101
-const OBJECTS_MAX = 1_000
+/** These lose their contents even if they also have fields, as an error with a `code` does. */
+const OPAQUE_KINDS = new Set(['Map', 'Set', 'WeakMap', 'WeakSet', 'Promise', 'Error', 'DOMException'])
+/** These are complete even without fields. JSON unwraps a boxed primitive. */
+const PLAIN_KINDS = new Set(['Object', 'Array', 'Number', 'String', 'Boolean'])
 
-let encoded = 0
+const hasOwnField = Object.prototype.hasOwnProperty
 
-export function warnOfLostContents(value: unknown, text: string): void {
-  encoded++
-  if (encoded > SEARCHES_FREE && encoded % SEARCH_EVERY !== 0) return
-  if (typeof value !== 'object' || !text.includes('{}')) return
-  const objects = [value]
-  for (const object of objects) {
-    if (object === null || 'toJSON' in object) continue
-    const { [Symbol.toStringTag]: tag } = object as { readonly [Symbol.toStringTag]?: string }
-    if (tag === 'Promise') warnOnce('a value contains a promise, which JSON stores as {}: await it first')
-    if (tag === 'Map' || tag === 'Set')
-      warnOnce(`a value contains a ${tag}, which JSON stores as {}: convert it, or use the codec msgpack`)
-    for (const name of Object.keys(object).slice(0, OBJECTS_MAX - objects.length)) {
-      // A getter must not run a second time.
-      const inner = Object.getOwnPropertyDescriptor(object, name)?.value
-      if (typeof inner === 'object') objects.push(inner)
-    }
+export interface LostContents {
+  readonly object: object
+  /** Such as `users[2].roles`; empty for the value itself. */
+  readonly path: string
+}
+
+/** Whether a copy of the object's fields would lack its contents. */
+export function hidesContents(object: object): boolean {
+  const kind = kindOf(object)
+  if (PLAIN_KINDS.has(kind)) return false
+  return ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || Object.keys(object).length === 0
+}
+
+/**
+ * Returns the first object whose contents are missing from `text`, which is the JSON of `value`. It may run getters and
+ * `toJSON` again. The text alone is not enough, because an error with a `code` looks like any other object.
+ */
+export function lostContentsOf(value: unknown, text: string): LostContents | undefined {
+  // Each such object leaves a brace. Tracking paths is several times slower than the search, so it comes last.
+  const isSuspect = typeof value === 'object' && value !== null && text.includes('{') && mayLoseContents(value, text)
+  return isSuspect ? locate(value) : undefined
+}
+
+function mayLoseContents(value: object, text: string): boolean {
+  const isFlat = !text.includes('{', 1)
+  const pending: object[] = [value]
+  for (let visited = 0; pending.length > 0; visited++) {
+    // A `toJSON` that depends on its key or on state can lead this search into a cycle that the text does not have.
+    if (visited > text.length) return true
+    const object = jsonFormOf(pending.pop() as object)
+    if (!isObject(object)) continue
+    if (isLost(object)) return true
+    if (!isFlat) addInnerObjects(object, pending)
   }
+  return false
+}
+
+/** With `for … of` and `Object.hasOwn`, the search takes twice as long. */
+function addInnerObjects(object: Fields, pending: object[]): void {
+  if (Array.isArray(object)) {
+    for (let index = 0; index < object.length; index++) if (isObject(object[index])) pending.push(object[index])
+    return
+  }
+  for (const name in object) {
+    const field = object[name]
+    if (isObject(field) && hasOwnField.call(object, name)) pending.push(field)
+  }
+}
+
+/** The `toJSON` of a `Buffer` does not count, because its result is not read back as bytes. That of a date is slow. */
+function jsonFormOf(object: { readonly toJSON?: unknown }): unknown {
+  const { toJSON } = object
+  if (typeof toJSON !== 'function' || ArrayBuffer.isView(object)) return object
+  return toJSON === Date.prototype.toJSON ? undefined : toJSON.call(object, '')
+}
+
+function isLost(object: object): boolean {
+  return !Array.isArray(object) && object.constructor !== Object && hidesContents(object)
+}
+
+function locate(value: unknown): LostContents | undefined {
+  const paths = new Map<unknown, string>()
+  let found: LostContents | undefined
+  JSON.stringify(value, function (this: Fields, name: string, form: unknown) {
+    if (found !== undefined) return undefined
+    if (!isObject(form)) return form
+    const given = this[name]
+    const object = ArrayBuffer.isView(given) ? given : form
+    const outer = paths.get(this)
+    const path = outer === undefined ? '' : pathOf(outer, name, Array.isArray(this))
+    paths.set(form, path)
+    if (isLost(object)) found = { object, path }
+    return form
+  })
+  return found
+}
+
+function pathOf(outer: string, name: string, isIndex: boolean): string {
+  if (isIndex) return `${outer}[${name}]`
+  return outer === '' ? name : `${outer}.${name}`
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null
 }

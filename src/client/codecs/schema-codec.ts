@@ -4,7 +4,8 @@
  */
 
 import { invalidArgument } from '../../core/errors.ts'
-import { type Codec, json, kindOf, strictCodec } from './codec.ts'
+import { type Codec, json, strictCodec } from './codec.ts'
+import { kindOf } from './kinds.ts'
 import { differenceOf, lostPromiseIn, withDatesAsText, withFieldsOf } from './value-shapes.ts'
 
 /** The part of [Standard Schema](https://standardschema.dev) that `withSchema` needs. `V` is the type of its output. */

@@ -1,7 +1,7 @@
 /** The walks through a value that `withSchema` needs. */
 
 import { compareBytes } from '../../core/model/entry.ts'
-import { isBytes, kindOf } from './codec.ts'
+import { isBytes, kindOf } from './kinds.ts'
 
 /**
  * Returns the path of the first difference, or `undefined` if there is none. The order of fields, fields with

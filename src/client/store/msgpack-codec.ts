@@ -11,7 +11,9 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { utf8Length } from '../../core/model/key.ts'
-import { builtInCodec, isBytes, type JsonCodec, kindOf } from '../codecs/codec.ts'
+import { builtInCodec, type JsonCodec } from '../codecs/codec.ts'
+import { isBytes, kindOf } from '../codecs/kinds.ts'
+import { hidesContents } from '../codecs/lost-contents.ts'
 import { fromStandardIntegers, looksLikeNumber, MAP_TYPE, toStandardIntegers } from './msgpack-integers.ts'
 import { addExtension, Packr } from './msgpackr.ts'
 
@@ -123,7 +125,9 @@ function toPackable(value: unknown): unknown {
   if (isBytes(value)) return new PlainBytes(value)
   if ('toJSON' in value && typeof value.toJSON === 'function') return toPackable(value.toJSON())
   const fields = Object.entries(value)
-  if (ArrayBuffer.isView(value) || (fields.length === 0 && kindOf(value) !== 'Object')) throw refusal(kindOf(value))
+  // Unlike JSON, this would not unwrap a boxed primitive.
+  const isBoxed = fields.length === 0 && kindOf(value) !== 'Object'
+  if (isBoxed || hidesContents(value)) throw refusal(kindOf(value))
   return Object.fromEntries(fields.map(([name, field]) => [checkName(name), toPackable(field)]))
 }
 

@@ -103,6 +103,7 @@ it.each<[string, unknown]>([
   ['a function', { run: () => 1 }],
   ['Promise', [Promise.resolve(1)]],
   ['Error', new Error('lost')],
+  ['Error', { cause: Object.assign(new Error('lost'), { code: 'ENOENT' }) }],
   ['Float32Array', new Float32Array(1)],
   ['ArrayBuffer', new ArrayBuffer(1)],
   ['text that is not well-formed Unicode', new Map([['\ud800', 1]])],
