@@ -20,7 +20,6 @@ const BUSY_SHARE = 0.1
 const BUSY_ROUNDS = 4
 /** Separates the times of two steps, and lets a ttl of 1 ms pass. */
 const MARGIN_MS = 5
-const ROUNDING_ERROR_MAX = 1e-6
 const EXPIRY_ERROR_MAX_MS = 1_800_000
 
 export interface RoundOptions {
@@ -232,8 +231,7 @@ function holds(entry: StoreEntry<unknown> | undefined, state: State | undefined)
   if (state === undefined) return false
   const { value, expiry } = state
   if (entry === undefined) return value === undefined
-  const areNumbers = typeof entry.value === 'number' && typeof value === 'number'
-  const hasValue = areNumbers ? Math.abs(Number(entry.value) - value) < ROUNDING_ERROR_MAX : entry.value === value
+  const hasValue = entry.value === value
   const remainingMs = entry.expiresAt === undefined ? 0 : entry.expiresAt - Date.now()
   return hasValue && (expiry === undefined || Math.abs(remainingMs - (TTL_MS[expiry] ?? 0)) < EXPIRY_ERROR_MAX_MS)
 }

@@ -19,7 +19,9 @@ export function isLong(shown: Uint8Array): boolean {
 
 /** Whether a put of this value changes the type of a merged value. A whole number sets a counter, as `counter.set` does. */
 export function changesType(type: MergedType | undefined, value: Uint8Array): type is MergedType {
-  return type === 'counter' ? !/^-?\d{1,16}$/.test(textOf(value) ?? '') : type !== undefined
+  if (type !== 'counter') return type !== undefined
+  const text = textOf(value) ?? ''
+  return !/^-?\d{1,16}$/.test(text) || !Number.isSafeInteger(Number(text))
 }
 
 /** The error message for such a write. `cure` lists the tool's commands for changing a value of this type. */

@@ -34,7 +34,7 @@ type KeyStore = Pick<Store<Uint8Array>, 'getEntry' | 'put' | 'delete' | 'map' | 
 type TypeAt = (key: string) => MergedType | undefined
 
 const CURES: Readonly<Record<MergedType, string>> = {
-  counter: 'PUT a whole number',
+  counter: 'PUT a whole number below 2^53',
   map: 'PUT or DELETE /kv/KEY?field=NAME',
   set: 'PUT or DELETE /kv/KEY?member=NAME',
   ranking: 'PUT a score to /kv/KEY?member=NAME, or DELETE it',

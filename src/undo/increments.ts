@@ -2,7 +2,8 @@
 
 import type { KeyState, Revision } from '../core/history/revision.ts'
 import { nameOf } from '../core/model/origin.ts'
-import { countOf, hasBase, hasExpired, isSameValue, magnitudeOf } from './key-states.ts'
+import { decimalSum } from '../core/values/sums.ts'
+import { amountBetween, hasBase, hasExpired, isSameValue, magnitudeOf } from './key-states.ts'
 
 /** What was added to a key between some of its revisions. */
 export interface Increments {
@@ -33,7 +34,7 @@ export function incrementsBetween(older: Revision, newer: Revision): Increments 
 
   const scale = magnitudeOf(left, found)
   const isKnown = !mayHaveRestarted(left, found, newer.atMs) && scale <= Number.MAX_SAFE_INTEGER
-  return { exist: true, sum: isKnown ? countOf(found) - countOf(left) : Number.NaN, scale, isFromOneNode }
+  return { exist: true, sum: isKnown ? amountBetween(left, found) : Number.NaN, scale, isFromOneNode }
 }
 
 /** Whether the two writes were concurrent. */
@@ -61,7 +62,7 @@ function mayHaveRestarted(left: KeyState, found: KeyState, atMs: number): boolea
 export function joined(one: Increments, other: Increments): Increments {
   return {
     exist: one.exist || other.exist,
-    sum: one.sum + other.sum,
+    sum: decimalSum([one.sum, other.sum]),
     scale: one.scale + other.scale,
     isFromOneNode: one.isFromOneNode && other.isFromOneNode,
   }

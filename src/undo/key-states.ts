@@ -3,10 +3,11 @@
 import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
 import { compareBytes, type Entry } from '../core/model/entry.ts'
 import { numberOf } from '../core/values/counter.ts'
+import { decimalSum } from '../core/values/sums.ts'
 
 /** A restored expiry is late by the time that its write has taken. */
 const EXPIRY_TOLERANCE_MS = 5_000
-/** Sums of fractions are not exact. */
+/** Sums of more than 15 digits are rounded, and so are the sums of fractions that 0.9.0 has recorded. */
 const COUNT_TOLERANCE = 4 * Number.EPSILON
 /** A larger difference is never taken for a rounding error, however large the numbers are. */
 const ROUNDING_ERROR_MAX = 1e-6
@@ -28,6 +29,11 @@ export function hasBase(state: KeyState): boolean {
 /** The number from which an increment would continue, or `NaN`. */
 export function countOf(state: KeyState): number {
   return state.kind === 'absent' ? 0 : (numberOf(state) ?? Number.NaN)
+}
+
+/** What must be added to get from one count to the other. */
+export function amountBetween(from: KeyState, to: KeyState): number {
+  return decimalSum([countOf(to), -countOf(from)])
 }
 
 /** The larger of two counts, without its sign. */

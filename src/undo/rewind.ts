@@ -1,6 +1,7 @@
 /** A rewind is the result of going back over some revisions of a key: an old state, and the increments since. */
 
 import type { KeyState } from '../core/history/revision.ts'
+import { decimalSum } from '../core/values/sums.ts'
 import type { Increments } from './increments.ts'
 import { countOf, isNegligible, isSameExpiry, isSameValue } from './key-states.ts'
 
@@ -37,7 +38,7 @@ export function isSameResult(one: Rewind, other: Rewind): boolean {
 
 /** `NaN` if the old value is not a number, or the increments are unknown. */
 export function totalOf({ target, increments }: Rewind): number {
-  return countOf(target) + increments.sum
+  return decimalSum([countOf(target), increments.sum])
 }
 
 /** Whether the key should not exist. */

@@ -220,7 +220,7 @@ it('a repeated revert does not correct the rounding error of the first', async (
   await node.touch('shop/k', { ttl: null })
   await at(node, `revert shop/ --since ${since} --yes`)
   const first = await node.getEntry('shop/k')
-  expect(first?.value).toBeCloseTo(0.1)
+  expect(first?.value).toBe(0.1)
   await at(node, `revert shop/ --since ${since} --yes`)
   expect((await node.getEntry('shop/k'))?.version).toEqual(first?.version)
 })

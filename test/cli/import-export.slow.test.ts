@@ -169,6 +169,8 @@ describe('export and import', () => {
       'a field that "counted" names must be a finite number',
     ],
     ['{"key":"a","type":"counter","value":1e400}', 'the "value" of a counter must be a finite number'],
+    ['{"key":"a","type":"counter","value":9007199254740992}', 'the "value" of a counter is beyond 2^53 - 1'],
+    ['{"key":"a","type":"map","value":{"x":-1e18},"counted":["x"]}', 'a field that "counted" names is beyond 2^53 - 1'],
     ['{"key":"a","type":"map","value":[1]}', 'the "value" of a map is an object of its fields'],
     ['{"key":"a","type":"counter","value":"5"}', 'the "value" of a counter must be a finite number'],
   ])('refuse %s', async (stdin, why) => {

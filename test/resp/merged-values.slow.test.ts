@@ -264,6 +264,19 @@ describe('a Redis client', () => {
     expect(await ask(client, ...Object.keys(replies))).toEqual(Object.values(replies))
   })
 
+  it.each([
+    ['9007199254740993', 'DECRBY n 10'],
+    ['1700000000000000000', 'INCRBYFLOAT n 1'],
+    ['1700000000000000001', 'INCRBYFLOAT n 1e17'],
+    ['0', 'INCRBYFLOAT n 1700000000000000001'],
+    ['9007199254740993', 'HINCRBY h f -10'],
+    ['1700000000000000000', 'HINCRBYFLOAT h f 0.5'],
+  ])('gets an error instead of a rounded sum beyond 2^53: %s, %s', async (held, command) => {
+    const { client } = await node()
+    await ask(client, `SET n ${held}`, `HSET h f ${held}`)
+    expect(await ask(client, command)).toEqual([expect.stringContaining('would overflow')])
+  })
+
   it('can count up to 2^53, and can increment only numbers', async () => {
     const { client } = await node()
     await ask(client, 'SET text abc', `SET n ${Number.MAX_SAFE_INTEGER}`, 'HSET h f x')

@@ -75,7 +75,7 @@ describeTogether('a Redis client', () => {
       ['SELECT 0', '+QUEUED'],
       ['FLUSHDB', '-ERR FLUSHDB inside MULTI is not allowed'],
       ['EXEC', '-EXECABORT Transaction discarded because of previous errors.'],
-      ['INCRBYFLOAT f 1e30', '$31\r\n1000000000000000019884624838656'],
+      ['INCRBYFLOAT f 1e30', '$31\r\n1000000000000000000000000000000'],
       ['NOPE', "-ERR unknown command 'NOPE', with args beginning with: "],
       ['AUTH default x', '+OK'],
       ['AUTH ada x', '-WRONGPASS invalid username-password pair or user is disabled.'],

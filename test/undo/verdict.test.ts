@@ -1,4 +1,4 @@
-/** The verdicts that need an old history. */
+/** The verdicts that need an old history, or sums of fractions. */
 
 import { expect, it } from 'vitest'
 import type { KeyState } from '../../src/core/history/revision.ts'
@@ -18,16 +18,16 @@ const state = (kind: KeyState['kind'], text: string): KeyState => ({
 const MISTAKE = state('plain', '5')
 
 /** The mistake has replaced a value that was 8 s old, and revisions are kept for 5 s. */
-async function verdictOf(before: KeyState, current: KeyState, agoMs: number) {
+async function verdictOf(before: KeyState, current: KeyState, agoMs: number, after = MISTAKE) {
   async function* revisions(): AsyncIterable<ListedRevision> {
     const flags = { isAgreed: false, isRevert: false, isMovedIn: false, isLost: false }
     const replacedTime = 1_000 * HLC_PER_MS
-    yield { ...flags, key: 'k', storedKey: '', version, atMs: nowMs, by: 'ada', before, after: MISTAKE, replacedTime }
+    yield { ...flags, key: 'k', storedKey: '', version, atMs: nowMs, by: 'ada', before, after, replacedTime }
   }
   const selection = { fromMs: nowMs - agoMs, toMs: nowMs, by: undefined, isSliding: true }
   const report = { nowMs, keepMs: 5_000, prefixes: [''], gaps: [], revertRoomBytes: 0 }
   const { value: undo } = await undosOf(revisions(), selection, report).next()
-  const entry = liveEntry('k', version.time + Number(current !== MISTAKE), version.origin, current.value)
+  const entry = liveEntry('k', version.time + Number(current !== after), version.origin, current.value)
   return verdictOn(undo, {
     entry,
     current,
@@ -42,4 +42,16 @@ it.each([
   [8_500, 'skipped'],
 ])('a period of %i ms restores no intermediate value from beyond the retention: %s', async (agoMs, kind) => {
   expect(await verdictOf(state('plain', '1'), MISTAKE, agoMs)).toMatchObject({ kind })
+})
+
+it.each([
+  ['19.99', '1999', '1999', '19.99'],
+  ['19.99', '1999', '1999.1', '20.09'],
+  ['19.99', '1000000000000000', '1000000000000000', '19.99'],
+  ['0.3333333333333333', '1999', '1999', '0.3333333333333333'],
+])('a counter of %s that was set to %s and now has %s returns to %s', async (before, mistake, now, expected) => {
+  const after = state('plain', mistake)
+  const current = now === mistake ? after : state('counter', now)
+  const verdict = await verdictOf(state('counter', before), current, 7_000, after)
+  expect(verdict).toMatchObject({ to: { value: Buffer.from(expected) } })
 })

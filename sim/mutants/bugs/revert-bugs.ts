@@ -11,7 +11,7 @@ export const REVERT_BUGS: readonly Mutant[] = [
     rule: 'between',
     text: 'A revert restores the old total without the increments between two mistakes.',
     file: 'src/undo/increments.ts',
-    find: 'countOf(found) - countOf(left)',
+    find: 'amountBetween(left, found)',
     replace: '0',
   },
   {

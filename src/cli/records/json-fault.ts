@@ -3,8 +3,9 @@
  * start of the record instead of the start of the file.
  */
 
+import { endOfString } from '../../core/model/json-numbers.ts'
 import { jsonFault } from '../terminal/value-form.ts'
-import { endOfString, skipSpace } from './json-splitter.ts'
+import { skipSpace } from './json-splitter.ts'
 
 export interface JsonFault {
   /** The line to correct. */

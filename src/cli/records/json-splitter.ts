@@ -4,6 +4,8 @@
  * item, and its reader reports it.
  */
 
+import { endOfString } from '../../core/model/json-numbers.ts'
+
 export interface JsonItem {
   /** The name of a member as JSON text; `undefined` in an array. */
   readonly name: string | undefined
@@ -91,64 +93,4 @@ function* tokensOf(text: string, from: number): Generator<{ readonly token: stri
     if (token !== '"' || end === undefined) yield { token, at }
     next.lastIndex = end ?? text.length
   }
-}
-
-/** Yields the numbers of a valid JSON text as they are written. */
-function* numbersOf(text: string): Generator<string> {
-  const next = /"|-?\d[-+.\deE]*/g
-  for (let found = next.exec(text); found !== null; found = next.exec(text)) {
-    if (found[0] === '"') next.lastIndex = endOfString(text, found.index) ?? text.length
-    else yield found[0]
-  }
-}
-
-/** Returns the offset after the string that begins at `from`, or `undefined` if the string is unterminated. */
-export function endOfString(text: string, from: number): number | undefined {
-  // A regular expression for whole strings runs out of stack on long ones.
-  const next = /["\\]/g
-  next.lastIndex = from + 1
-  for (let found = next.exec(text); found !== null; found = next.exec(text)) {
-    if (found[0] === '"') return next.lastIndex
-    next.lastIndex++
-  }
-  return undefined
-}
-
-/** A JSON number that changes when it is parsed. */
-export interface MisreadNumber {
-  readonly typed: string
-  /** The parsed number, converted back to text. */
-  readonly read: string
-}
-
-/** Longer numbers are assumed to lose precision, without a comparison. */
-const DIGITS_MAX = 1_000
-
-/**
- * Finds the first number that changes when this valid, trimmed JSON text is parsed. A value that is only a number may
- * be meant as text, such as a version or a commit hash, so it must keep its exact spelling. Within an array or object,
- * only the numeric value must be preserved.
- */
-export function misreadNumber(json: string): MisreadNumber | undefined {
-  for (const typed of numbersOf(json)) {
-    const read = String(Number(typed))
-    if (typed === json ? read !== typed : !isSameAmount(typed, read)) return { typed, read }
-  }
-  return undefined
-}
-
-function isSameAmount(typed: string, read: string): boolean {
-  return typed === read || (typed.length <= DIGITS_MAX && amountOf(typed) === amountOf(read))
-}
-
-/** Normalizes a number to its significant digits and an exponent: `1.50` becomes `15e-1`. */
-function amountOf(number: string): string {
-  const [, sign = '', whole = '', fraction = '', exponent = '0'] =
-    /^(-?)(\d+)(?:\.(\d+))?(?:e([-+]?\d+))?$/i.exec(number) ?? []
-  const digits = `${whole}${fraction}`
-  const significant = digits.replace(/0+$/, '')
-  const power = Number(exponent) - fraction.length + digits.length - significant.length
-  // Only `Infinity` has no digits.
-  if (digits === '') return number
-  return significant === '' ? '0' : `${sign}${significant.replace(/^0+/, '')}e${power}`
 }

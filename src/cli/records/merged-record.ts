@@ -16,6 +16,7 @@ import { type Elements, readElements, type ValueRead } from '../../client/store/
 import { HearsayError } from '../../core/errors.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
+import { isBeyondLimit } from '../../core/values/sums.ts'
 import { fieldJson } from '../../core/values/value-json.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
 import { EXACT_FIELD, exactCopy } from './exact-bytes.ts'
@@ -146,8 +147,10 @@ export function parseElements(
 }
 
 function toNumber(value: unknown, what: string): number {
-  if (typeof value === 'number' && Number.isFinite(value)) return value
-  throw wrong(`${what} must be a finite number`)
+  if (typeof value !== 'number' || !Number.isFinite(value)) throw wrong(`${what} must be a finite number`)
+  if (isBeyondLimit(value))
+    throw wrong(`${what} is beyond 2^53 - 1, where increments would be lost; import it as a plain value instead`)
+  return value
 }
 
 function toSum(json: string): number {

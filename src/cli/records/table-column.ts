@@ -4,13 +4,13 @@
  * each keep their own, and `BooleanCells` finds the booleans among text. Surprising results are explained in a note.
  */
 
+import { misreadNumber } from '../../core/model/json-numbers.ts'
 import { parseJson } from '../../core/model/json-text.ts'
 import { flagWith } from '../../diagnosis/advised-commands.ts'
 import { fitText } from '../terminal/style.ts'
 import { untypedJson } from '../terminal/value-form.ts'
 import { BooleanCells, type Spelling } from './boolean-cells.ts'
 import { isTranslatedBoolean } from './boolean-words.ts'
-import { misreadNumber } from './json-splitter.ts'
 
 /** `padded`: a number with zeros at the end of its decimals, such as 12.50. `ambiguous`: text that may mean a number. */
 type CellKind = 'empty' | 'number' | 'padded' | 'boolean' | 'json' | 'ambiguous' | 'text'

@@ -7,6 +7,7 @@ import type { LiveEntry } from '../model/entry.ts'
 import { runOf } from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { type CounterShard, type Dot, decodeShard, type ResetContext } from './counter-shard.ts'
+import { elementSum } from './sums.ts'
 
 export interface RunShard {
   readonly key: string
@@ -115,7 +116,7 @@ function splicedList(former: KeptList, index: number, removedCount: number, adde
 }
 
 function restsOf(shards: readonly RunShard[], seen: Tally['seen']): readonly number[] {
-  return shards.map(({ run, shard }) => restOf(shard, seen.get(run)))
+  return shards.map((one) => restOf(one, seen.get(one.run)))
 }
 
 function countAdding(shards: readonly RunShard[], seen: Tally['seen']): number {
@@ -141,11 +142,12 @@ function readResets(shards: readonly RunShard[], latest: RunShard): typeof NO_RE
 }
 
 /** What the run has added after the point `seen`. */
-export function restOf({ since, at, count }: CounterShard, seen: Dot | undefined): number {
+export function restOf({ key, shard }: RunShard, seen: Dot | undefined): number {
+  const { since, at, count } = shard
   // The run has begun a new count since that reset.
   if (seen === undefined || seen.at < since) return count
   // The rule `lost`: the reset may have seen additions that were later lost with a disk.
-  return seen.at >= at ? 0 : count - seen.count
+  return seen.at >= at ? 0 : elementSum(key, [count, -seen.count])
 }
 
 function latestContext(shards: readonly RunShard[]): RunShard | undefined {

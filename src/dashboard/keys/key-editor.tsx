@@ -64,7 +64,7 @@ async function putDraft(client: PageClient, name: string, stored: Uint8Array, { 
   // The page shows a new version before it knows its type.
   const type = await mergedTypeAt(client.admin, name)
   if (changesType(type, stored)) {
-    const advice = type === 'counter' ? 'save a whole number' : 'change its elements on the command line'
+    const advice = type === 'counter' ? 'save a whole number below 2^53' : 'change its elements on the command line'
     throw invalidArgument(typeChangeWords(name, type, advice))
   }
   const { time, origin } = await client.put(name, stored, { ifVersion: base, ttl: ttlMs })

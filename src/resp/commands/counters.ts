@@ -1,7 +1,9 @@
 /** Counters. All nodes may add to one at the same time, and no addition is lost. */
 
+import { isRoundedInteger } from '../../core/model/json-numbers.ts'
 import type { Change } from '../../core/model/write-request.ts'
 import type { Content } from '../../core/values/reading.ts'
+import { isBeyondLimit, limitedSum } from '../../core/values/sums.ts'
 import type { ChangeReply } from '../command-batch.ts'
 import { floatText, type Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
@@ -14,6 +16,8 @@ import { sameExpiry } from './expiry.ts'
 /** A counter is stored as the element with the empty name. */
 export const COUNTER = ''
 
+const OVERFLOW = 'ERR increment or decrement would overflow: a counter holds numbers up to 2^53'
+
 const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
 export const COUNTERS: CommandTable = {
@@ -23,12 +27,12 @@ export const COUNTERS: CommandTable = {
   decrby: adding(3, (args) => -integerAt(args, 2)),
   incrbyfloat: writing(3, (session, args) => {
     const arg = at(args, 1)
-    const by = floatAt(args, 2)
+    const by = amountAt(args, 2)
     if (session.draft === undefined) {
       addFloat(session, { key: keyFor(session, arg, 'plain'), element: COUNTER }, by, NOT_A_FLOAT)
       return
     }
-    const sum = floatText(checkFloat(session.keys.readText(arg)?.value, by, NOT_A_FLOAT) + by)
+    const sum = floatText(checkFloat(session.keys.readText(arg)?.value, by, NOT_A_FLOAT).sum)
     putSum(session, arg, sum, (writer) => writer.text(sum))
   }),
 }
@@ -63,17 +67,32 @@ export function add(session: RespSession, arg: Buffer, by: number): void {
 export function checkSum(current: Content | undefined, by: number, reason: string): number {
   const held = typeof current === 'object' ? toInteger(Buffer.from(current)) : (current ?? 0)
   if (held === undefined || !Number.isInteger(held)) throw new RespError(reason)
-  if (!Number.isSafeInteger(by) || !Number.isSafeInteger(held + by))
-    throw new RespError('ERR increment or decrement would overflow: a counter holds numbers up to 2^53')
+  const isExact = Number.isSafeInteger(held) && Number.isSafeInteger(by) && Number.isSafeInteger(held + by)
+  if (!isExact) throw new RespError(OVERFLOW)
   return held + by
 }
 
-/** Returns the value before an increment. Throws `reason` if the current content is not a number. */
-function checkFloat(current: Content | undefined, by: number, reason: string): number {
+/** Parses the amount of a decimal increment. */
+export function amountAt(args: Args, index: number): number {
+  const by = floatAt(args, index)
+  checkDigits(at(args, index), by)
+  return by
+}
+
+/** Redis keeps all digits of a 64-bit integer, even as a float. */
+function checkDigits(text: Uint8Array, parsed: number): void {
+  if (isBeyondLimit(parsed) && isRoundedInteger(Buffer.from(text).toString())) throw new RespError(OVERFLOW)
+}
+
+/** Returns the values before and after an increment. Throws `reason` if the current content is not a number. */
+function checkFloat(current: Content | undefined, by: number, reason: string): { held: number; sum: number } {
   const held = typeof current === 'object' ? toFloat(Buffer.from(current)) : Number(current ?? 0)
   if (held === undefined) throw new RespError(reason)
   if (!Number.isFinite(held + by)) throw new RespError('ERR increment would produce NaN or Infinity')
-  return held
+  if (typeof current === 'object') checkDigits(current, held)
+  const sum = limitedSum(held, by)
+  if (sum === undefined) throw new RespError(OVERFLOW)
+  return { held, sum }
 }
 
 /** Increments a counter or field, and replies with the sum. Throws `reason` if the current content is not a number. */
@@ -84,7 +103,7 @@ export function addFloat(
   reason: string,
 ): void {
   const current = session.shared.api.reads.element(place.key, place.element)
-  const held = checkFloat(current, by, reason)
+  const { held } = checkFloat(current, by, reason)
   const changes: Change[] = [{ kind: 'add', ...place, by }]
   // Redis also increments strings such as +5, .5 and 1.0E7. The store needs them rewritten in canonical form first.
   const isUsual = typeof current !== 'object' || Buffer.from(current).toString() === String(held)

@@ -47,6 +47,11 @@ const kind = fc.constantFrom(
 const place = fc.nat({ max: NODES - 1 })
 const step = fc.record({ kind, at: place, from: place, number: fc.integer({ min: 1, max: 9 }) })
 
+/** Most amounts have no exact binary form. */
+function amountOf(number: number): number {
+  return number / 5
+}
+
 function isReset({ kind: what, entries }: Operation): boolean {
   return (what === 'set' || what === 'delete') && entries.length > 0
 }
@@ -57,7 +62,7 @@ function expected(known: ReadonlySet<Operation>): number {
   const added = [...known].filter((one) => one.kind === 'add' && !resets.some(({ seen }) => seen.has(one)))
   const plain = resets.flatMap((one) => one.entries.flatMap((entry) => (entry.key === 'n' ? [{ one, entry }] : [])))
   const latest = plain.sort((a, b) => compareVersions(a.entry, b.entry)).at(-1)?.one
-  return added.reduce((sum, { number }) => sum + number, latest?.kind === 'set' ? latest.number : 0)
+  return amountOf(added.reduce((sum, { number }) => sum + number, latest?.kind === 'set' ? latest.number : 0))
 }
 
 /** Whether each touch in these operations is of a value that the node knows, or gets with them. A node takes no others. */
@@ -106,9 +111,9 @@ it('every node computes the correct total after every step', async () => {
             !lives.some((one) => one.node.run === run) && [...all].every((one) => one.run !== run || isKnownToAll(one))
           const entries =
             what === 'add'
-              ? node.write(add, '', number)
+              ? node.write(add, '', amountOf(number))
               : what === 'set'
-                ? node.write(set, new Uint8Array(Buffer.from(`${number}`)))
+                ? node.write(set, new Uint8Array(Buffer.from(`${amountOf(number)}`)))
                 : what === 'delete'
                   ? node.write(deleteAll)
                   : node.write(

@@ -7,6 +7,7 @@
 import { type Counter, readCounter } from '../counter.ts'
 import { type Dot, encodeShard, type Position, type ResetContext } from '../counter-shard.ts'
 import { type RunShard, restOf } from '../shard-list.ts'
+import { elementSum } from '../sums.ts'
 import type { Transaction } from '../transaction.ts'
 import { type Horizon, STAMP_SLACK } from './horizon.ts'
 
@@ -113,7 +114,7 @@ function compactedContext(
   now: number,
 ): ResetContext {
   const former = latest?.shard.context
-  let sum = former?.sum ?? 0
+  const terms = [former?.sum ?? 0]
   let isThere = former?.isThere ?? false
   const positions = new Map<string, Position>()
   const keep = (run: string, { at, count }: Dot, isGone: boolean): void => {
@@ -127,11 +128,12 @@ function compactedContext(
     const { run, shard } = one
     const position = seen.get(run)
     if (endedShards.has(one)) {
-      sum += restOf(shard, position)
+      terms.push(restOf(one, position))
       isThere ||= shard.at > (position?.at ?? 0)
       keep(run, { at: Math.max(shard.at, shard.since), count: shard.count }, false)
     } else if (position !== undefined) keep(run, position, false)
   }
+  const sum = elementSum(shards[0]?.key ?? '', terms)
   // The rule `yield`: a compaction keeps the time of the reset that it builds on, so any later reset wins over it.
   return { time: former?.time ?? 0, run: former?.run ?? '', compactedAt: now, sum, isThere, seen: positions }
 }
