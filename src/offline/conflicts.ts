@@ -5,6 +5,7 @@
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { KeyPrefix } from '../client/calls/key-prefix.ts'
 import type { Codec } from '../client/codecs/codec.ts'
+import { exactCodec } from '../client/codecs/rounded-integers.ts'
 import { type ErrorCode, HearsayError } from '../core/errors.ts'
 import { compareBytes } from '../core/model/entry.ts'
 import type { Conflict, OfflineOptions } from './offline-options.ts'
@@ -91,7 +92,8 @@ export class Conflicts {
   /** Also compares the decoded values, because other programs may encode them with different spacing or field order. */
   isSame(mine: Uint8Array | undefined, theirs: Uint8Array | undefined): boolean {
     if (mine === undefined || theirs === undefined) return false
-    const normalize = (bytes: Uint8Array): Uint8Array => this.#codec.encode(sorted(this.#codec.decode(bytes)))
+    const codec = exactCodec(this.#codec)
+    const normalize = (bytes: Uint8Array): Uint8Array => codec.encode(sorted(codec.decode(bytes)))
     try {
       return compareBytes(mine, theirs) === 0 || compareBytes(normalize(mine), normalize(theirs)) === 0
     } catch {
@@ -103,8 +105,8 @@ export class Conflicts {
   /** Returns the result of the application's `merge`, or `undefined` if the default resolution applies. */
   merge(conflict: SavedConflict): Uint8Array | undefined {
     try {
-      const both = this.#toConflict(conflict)
-      // Do not merge if a value cannot be decoded: the result would overwrite a value that nobody has read.
+      const both = this.#toConflict(conflict, exactCodec(this.#codec))
+      // Do not merge if a value cannot be decoded exactly: the result would overwrite a value that nobody has read.
       const merged = both.error === undefined ? this.#options.merge?.(both) : undefined
       return merged === undefined ? undefined : this.#codec.encode(merged)
     } catch {
@@ -114,11 +116,11 @@ export class Conflicts {
   }
 
   /** If the codec cannot decode a value, that value is missing, and the error says so. */
-  #toConflict({ key, mine, theirs, kept, maybeApplied, error }: SavedConflict): Conflict {
+  #toConflict({ key, mine, theirs, kept, maybeApplied, error }: SavedConflict, codec = this.#codec): Conflict {
     let why = error && new HearsayError(error.code as ErrorCode, error.message)
     const decode = (side: 'mine' | 'theirs', bytes: Uint8Array | undefined): Partial<Conflict> => {
       try {
-        return bytes === undefined ? {} : { [side]: this.#codec.decode(bytes) }
+        return bytes === undefined ? {} : { [side]: codec.decode(bytes) }
       } catch (cause) {
         const { code, message } = cause as HearsayError
         why = new HearsayError(why?.code ?? code, `${why ? `${why.message}; ` : ''}${side}: ${message}`, { cause })

@@ -81,7 +81,8 @@ export interface Conflict<V = unknown> {
   readonly maybeApplied: boolean
   /**
    * The reason why the cluster does not accept the change, for example because the token has lost a right. It is also
-   * set if a value is absent because the codec cannot decode it. `merge` is not called for such conflicts.
+   * set if a value is absent because the codec cannot decode it. `merge` is not called for such conflicts, nor for a
+   * value with an integer that the codec would round.
    */
   readonly error?: HearsayError
 }

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
-import { json } from '../../../src/client/codecs/codec.ts'
+import { json, string } from '../../../src/client/codecs/codec.ts'
 import type { ByteStore, ReadResult } from '../../../src/client/store/byte-store.ts'
 import { CodecStore } from '../../../src/client/store/codec-store.ts'
 import type { Store } from '../../../src/client/store/store.ts'
@@ -84,6 +84,37 @@ class Register {
     return result
   }
 }
+
+describe('an update of a value with a long integer', () => {
+  async function storedAfter(text: string, update: (register: Register) => Promise<unknown>): Promise<string> {
+    const register = new Register()
+    register.set(string.encode(text))
+    const [outcome] = await register.outcomes([update(register)])
+    return register.puts[0] === undefined ? String(outcome) : string.decode(register.puts[0].value)
+  }
+  const rewrite = (register: Register): Promise<unknown> => register.open<unknown>().update('k', (value) => value)
+
+  it.each([
+    '9007199254740993',
+    '{"ids":[-1152921504606846976]}',
+    '{"id":1700000000000000001,"text":"1700000000000000001"}',
+  ])('is refused if it would change the digits: %s', async (text) => {
+    expect(await storedAfter(text, rewrite)).toMatch(/^ERR_INVALID_VALUE: "k": .*would round/)
+  })
+
+  it.each(['[9007199254740991,1152921504606847000,1e+21]', '"9007199254740993"', '0.30000000000000004'])(
+    'succeeds if JavaScript could have written the value: %s',
+    async (text) => {
+      expect(await storedAfter(text, rewrite)).toBe(text)
+    },
+  )
+
+  it('succeeds with a codec that keeps the digits', async () => {
+    const increment = (text = ''): string => String(BigInt(text) + 1n)
+    const update = (register: Register): Promise<unknown> => register.open().sub('', string).update('k', increment)
+    expect(await storedAfter('9007199254740993', update)).toBe('9007199254740994')
+  })
+})
 
 describe('waiting updates of one key', () => {
   it('share one write, and each gets its own result', async () => {
