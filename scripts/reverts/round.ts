@@ -20,6 +20,8 @@ const BUSY_SHARE = 0.1
 const BUSY_ROUNDS = 4
 /** Separates the times of two steps, and lets a ttl of 1 ms pass. */
 const MARGIN_MS = 5
+/** Only for rounds with an earlier release, which adds binary floats. */
+const ROUNDING_ERROR_MAX = 1e-6
 const EXPIRY_ERROR_MAX_MS = 1_800_000
 
 export interface RoundOptions {
@@ -161,7 +163,7 @@ class Round {
       const reason = written === 0 ? effects.skipped.get(key) : undefined
       const entry = entries.get(key)
       const right = from === undefined || reason !== undefined ? model.state : model.stateWithout(from)
-      const isWrong = !holds(entry, right) || written > (from === undefined ? 0 : 1)
+      const isWrong = !this.#holds(entry, right) || written > (from === undefined ? 0 : 1)
       const story = (): string =>
         JSON.stringify({ choice, flags, manner, written, reason, found: entry, right, events: model.events })
       if (isWrong) this.#spoiled.add(key)
@@ -202,6 +204,12 @@ class Round {
     const history = this.#stage.start(this.#options.command, 'history', ['--since', `${this.#times[step]}`])
     return (await linesOf(history)).filter(({ revert }) => revert)
   }
+
+  #holds(entry: StoreEntry<unknown> | undefined, state: State | undefined): boolean {
+    const { node, command, older } = this.#options
+    const isOneBuild = node === command && older === undefined
+    return holds(entry, state, isOneBuild ? 0 : ROUNDING_ERROR_MAX)
+  }
 }
 
 async function killedAtFirstWrite(command: Subprocess): Promise<void> {
@@ -227,11 +235,12 @@ async function linesOfRevert(command: Subprocess): Promise<readonly Line[]> {
   return lines
 }
 
-function holds(entry: StoreEntry<unknown> | undefined, state: State | undefined): boolean {
+function holds(entry: StoreEntry<unknown> | undefined, state: State | undefined, errorMax: number): boolean {
   if (state === undefined) return false
   const { value, expiry } = state
   if (entry === undefined) return value === undefined
-  const hasValue = entry.value === value
+  const areNumbers = typeof entry.value === 'number' && typeof value === 'number'
+  const hasValue = areNumbers ? Math.abs(Number(entry.value) - value) <= errorMax : entry.value === value
   const remainingMs = entry.expiresAt === undefined ? 0 : entry.expiresAt - Date.now()
   return hasValue && (expiry === undefined || Math.abs(remainingMs - (TTL_MS[expiry] ?? 0)) < EXPIRY_ERROR_MAX_MS)
 }

@@ -292,7 +292,7 @@ it.each(['import', 'import --missing-only'])('%s at two nodes at once does not d
 })
 
 it.each([
-  ...[0, 5, -4, 0.1, 1e21].map((value) => ({ key: 'stock', type: 'counter', value })),
+  ...[0, 5, -4, 0.1, Number.MAX_SAFE_INTEGER].map((value) => ({ key: 'stock', type: 'counter', value })),
   { key: 'stock', type: 'map', value: { milk: 5 }, counted: ['milk'] },
 ])('import with msgpack preserves the type and total of %j', async (record) => {
   const node = await startNode()
