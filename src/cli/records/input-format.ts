@@ -33,6 +33,8 @@ export async function* readRecords(
   const head: Line[] = []
   /** The unrecognized lines that the user has not asked to skip. */
   const title: Line[] = []
+  /** All lines above the first recognized one. */
+  const skipped: string[] = []
   let [first, second] = await readHead(lines, head)
   let named: string | undefined
   while (first && second && kindOf(first, second) === undefined && separatorOf(first.text, form, named) === undefined) {
@@ -40,6 +42,7 @@ export async function* readRecords(
     const isWanted = letter === undefined && first.number >= fromLine
     if (first.number > TITLE_LINES_MAX || (isWanted && first.text.length > TITLE_CHARS_MAX)) break
     if (isWanted) title.push(first)
+    skipped.push(first.text)
     named ??= letter
     head[first.number - 1] = { ...first, text: '' }
     ;[first, second] = await readHead(lines, head)
@@ -63,7 +66,7 @@ export async function* readRecords(
     yield* readJsonDocuments(await readText(all), form.keyField)
   } else if (separator !== undefined) {
     const notes = titleStart === undefined ? [] : [titleNote(titleStart.number, first.number)]
-    yield* readTable(all, first.text, separator, form, notes)
+    yield* readTable(all, first.text, separator, form, { lines: skipped, notes })
   } else if (kind === 'lines') {
     for await (const line of all) yield { ...line, next: line.number + 1 }
   } else {

@@ -12,6 +12,7 @@ import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import { invalidArgument } from '../../core/errors.ts'
 import { untypedJson } from '../terminal/value-form.ts'
+import { CommentedRows } from './commented-rows.ts'
 import { matchListed, matchName } from './field-name.ts'
 import type { RecordForm } from './import-record.ts'
 import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
@@ -68,18 +69,25 @@ function fieldOf(name: string, keyField: string | undefined): string {
   return keyField === undefined ? (FIELDS.get(name.toLowerCase()) ?? name) : name
 }
 
-/** `header` is the first of `lines` that is not blank. `earlierNotes` are passed on with those about the table. */
+/** What the input has above its header. The `notes` are passed on with those about the table. */
+interface Preamble {
+  readonly lines: readonly string[]
+  readonly notes: readonly string[]
+}
+
+/** `header` is the first of `lines` that is not blank. */
 export async function* readTable(
   lines: AsyncIterable<Line>,
   header: string,
   separator: string,
   typedForm: RecordForm,
-  earlierNotes: readonly string[],
+  preamble: Preamble,
 ): AsyncGenerator<RecordLine> {
   checkOneLine(header)
   const keyField = typedForm.keyField && matchName(typedForm.keyField, namesIn(header, separator))
   const form = { ...typedForm, keyField }
   const spool = new Spool()
+  const comments = new CommentedRows(preamble.lines)
   let columns: readonly TableColumn[] = []
   let keyNote: string | undefined
   let shortRowNote: string | undefined
@@ -88,6 +96,14 @@ export async function* readTable(
       const { cells, quoted, number } = row
       if (columns.length === 0 && row.fault === undefined) {
         columns = columnsOf(cells, separator, form)
+        const names = columns.map(({ name }) => name)
+        comments.setHeader(row, matchListed(form.textColumns ?? [], names).includes(names[0] ?? ''))
+        return
+      }
+      // A comment must not influence the types of the columns.
+      const isComment = comments.survey(row)
+      if (isComment) {
+        spool.add(JSON.stringify(row))
         return
       }
       const key = cells[columns.findIndex(({ name }) => name === (form.keyField ?? 'key'))] ?? ''
@@ -105,7 +121,8 @@ export async function* readTable(
     for (const column of columns) column.conclude(quoting)
     const isObject = form.keyField === undefined && !columns.some(({ name }) => name === 'value' || name === 'base64')
     const remarks = [
-      ...earlierNotes,
+      ...preamble.notes,
+      comments.note(),
       isObject ? OBJECT_NOTE : undefined,
       keyNote,
       shortRowNote,
@@ -114,7 +131,8 @@ export async function* readTable(
     const notes = remarks.filter((note) => note !== undefined)
     for await (const line of readLines(spool.bytes())) {
       const row: Row = JSON.parse(textOfLine(line))
-      const { number, next, fault } = row
+      const { number, next } = row
+      const fault = comments.faultOf(row) ?? row.fault
       yield { number, next, fault, text: toJson(row, columns, form, isObject), notes, isConverted: true }
     }
     yield { number: lastLine, text: '' }
