@@ -1,6 +1,6 @@
 /** Messages whose earlier writes come late, or never. */
 
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { simulateStrictly } from '../../sim/program/simulate.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
@@ -9,6 +9,7 @@ import type { EarlierWrites } from '../../src/wire/peer/signal-content.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 const SERIAL = { author: 'n1/1/0/0123456789', number: 1 }
+const NEXT_RUN = { author: 'n1/2/0/0123456789', number: 2 }
 
 /** A node that never gets the writes before a message. */
 function stage() {
@@ -29,11 +30,7 @@ function stage() {
     ({ channel }) => heard.push(`${channel} ${time.nowMs}`),
   )
   const publish = (channel: string, payloadBytes = 0): void =>
-    held.add(
-      'n1',
-      { kind: 'message', isShard: false, channel, payload: new Uint8Array(payloadBytes), after: [] },
-      SERIAL,
-    )
+    held.add({ kind: 'message', isShard: false, channel, payload: new Uint8Array(payloadBytes), after: [] }, SERIAL)
   return { time, api, heard, held, publish }
 }
 
@@ -59,6 +56,31 @@ it('a node with a full disk delivers messages immediately and in order, until sp
   await time.advance(60_000)
   publish('d')
   expect(heard).toEqual(['a 10', 'b 10', 'c 60010'])
+})
+
+describe('a message of a restarted node', () => {
+  const AFTER_RESTART = {
+    kind: 'message',
+    isShard: false,
+    channel: 'new',
+    payload: new Uint8Array(0),
+    after: [[NEXT_RUN.author, 1]],
+  } as const
+
+  it('does not wait behind a message whose writes were lost with the former run', () => {
+    const { heard, held, publish } = stage()
+    publish('old')
+    held.add(AFTER_RESTART, NEXT_RUN)
+    expect(heard).toEqual(['new 0'])
+  })
+
+  it('follows the messages of the former run whose writes have arrived', () => {
+    const { api, heard, held, publish } = stage()
+    publish('old')
+    api.covers = () => true
+    held.add(AFTER_RESTART, NEXT_RUN)
+    expect(heard).toEqual(['old 0', 'new 0'])
+  })
 })
 
 /** The node ends each wait for writes at once, with this error. */
@@ -91,7 +113,7 @@ it('drops messages that would have to wait when the queue is full, but delivers 
   const { time, heard, held, publish } = stage()
   for (let i = 0; i < 40; i++) publish(`a${i}`, 1 << 20)
   const message = { kind: 'message', isShard: false, channel: 'b', payload: new Uint8Array(0) } as const
-  held.add('n2', { ...message, after: [['n2/1/0/0123456789', 1]] }, SERIAL)
+  held.add({ ...message, after: [['n2/1/0/0123456789', 1]] }, { author: 'n2/1/0/0123456789', number: 1 })
   expect(heard).toEqual(['b 0'])
   await time.advance(60_000)
   expect(heard.length).toBeLessThan(40)
@@ -126,17 +148,17 @@ it('a message waits for the writes that its list omits', async () => {
 })
 
 it.each([
-  ['is released by a later message of its run', { ...SERIAL, number: 2 }, 100],
-  ['is not released by an earlier message', { ...SERIAL, number: 0 }, 60_000],
-  ['is not released by a message of another run', { author: 'n1/2/0/0123456789', number: 2 }, 60_000],
-])('a message with an unexplained hash %s', async (_, serial, atMs) => {
+  ['is released by a later message of its run', { ...SERIAL, number: 2 }, ['a 100', 'b 100']],
+  ['is not released by an earlier message', { ...SERIAL, number: 0 }, ['a 60000', 'b 60000']],
+  ['is not released by a message of another run', NEXT_RUN, ['b 0', 'a 60000']],
+])('a message with an unexplained hash %s', async (_, serial, expected) => {
   const { time, api, heard, held } = stage()
   api.covers = () => true
   api.cover = (_after, _withinMs, done) => void done(undefined)
   api.coversRest = ({ restHash }) => restHash === 'explained'
   const message = { kind: 'message', isShard: false, payload: new Uint8Array(0), after: [] } as const
-  held.add('n1', { ...message, channel: 'a', restHash: 'unexplained' }, SERIAL)
-  held.add('n1', { ...message, channel: 'b', restHash: 'explained' }, serial)
+  held.add({ ...message, channel: 'a', restHash: 'unexplained' }, SERIAL)
+  held.add({ ...message, channel: 'b', restHash: 'explained' }, serial)
   await time.advance(60_000)
-  expect(heard).toEqual([`a ${atMs}`, `b ${atMs}`])
+  expect(heard).toEqual(expected)
 })

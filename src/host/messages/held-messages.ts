@@ -1,10 +1,13 @@
 /**
  * Delays messages from other nodes until this node has the writes that preceded them, so that a subscriber can read the
- * data to which a message refers. The messages of each author stay in order. If the writes do not arrive in time, the
- * message is delivered without them.
+ * data to which a message refers. If the writes do not arrive in time, the message is delivered without them.
+ *
+ * The messages of each run stay in order. A message overtakes those of another run of its node only if they still lack
+ * their writes, which may have been lost with that run.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
+import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { EarlierWrites, Published } from '../../wire/peer/signal-content.ts'
@@ -38,8 +41,8 @@ export class HeldMessages {
   readonly #clock: Pick<Clock, 'monoMs'>
   readonly #timers: Pick<Timers, 'after'>
   readonly #deliver: (message: Published, serial: Serial) => void
-  /** By author. The first message of each list waits for its writes, the others for the first. */
-  readonly #waiting = new Map<string, Held[]>()
+  /** By run. The first message of each list waits for its writes, the others for the first. */
+  readonly #waiting = new Map<OriginId, Held[]>()
   /** Above this size, further messages that would have to wait are lost. */
   readonly #bytesMax: () => number
   #bytes = 0
@@ -58,10 +61,12 @@ export class HeldMessages {
     this.#deliver = deliver
   }
 
-  add(author: string, message: Published, serial: Serial): void {
+  add(message: Published, serial: Serial): void {
+    const { author } = serial
     const { isReplicating } = this.#api
     const waiting = this.#waiting.get(author) ?? []
     if (waiting.length === 0 && (!isReplicating || this.#hasWritesBefore(message))) {
+      this.#deliverFormerRuns(author)
       this.#deliver(message, serial)
       return
     }
@@ -81,28 +86,41 @@ export class HeldMessages {
    * later message include the omitted ones.
    */
   #isProvenBy({ message, serial }: Held, last: Held): boolean {
-    const isLater = last.serial.author === serial.author && last.serial.number > serial.number
+    const isLater = last.serial.number > serial.number
     if (message.restHash === undefined || !isLater) return false
     return this.#api.covers(message.after) && this.#hasWritesBefore(last.message)
   }
 
-  #deliverReady(author: string, waiting: Held[]): void {
+  #deliverReady(author: OriginId, waiting: Held[]): void {
+    this.#deliverFormerRuns(author)
+    this.#deliverFirst(waiting)
+    const [first] = waiting
+    if (first !== undefined) this.#waitFor(author, waiting, first)
+    // A former list may end after the next one has begun.
+    else if (this.#waiting.get(author) === waiting) this.#waiting.delete(author)
+  }
+
+  /** The waits of several runs end in any order, even if their writes arrive together. */
+  #deliverFormerRuns(author: OriginId): void {
+    for (const [run, waiting] of this.#waiting) {
+      if (run === author) return
+      if (nameOf(run) === nameOf(author)) this.#deliverFirst(waiting)
+    }
+  }
+
+  /** Delivers the messages of a list up to the first one that must wait. */
+  #deliverFirst(waiting: Held[]): void {
     for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
       const { message, serial } = first
       const mayWait = !first.isDue && this.#api.isReplicating
-      if (mayWait && !this.#hasWritesBefore(message) && !this.#isProvenBy(first, waiting.at(-1) ?? first)) {
-        this.#waitFor(author, waiting, first)
-        return
-      }
+      if (mayWait && !this.#hasWritesBefore(message) && !this.#isProvenBy(first, waiting.at(-1) ?? first)) return
       waiting.shift()
       this.#bytes -= sizeOf(message)
       this.#deliver(message, serial)
     }
-    // A former list may end after the next one has begun.
-    if (this.#waiting.get(author) === waiting) this.#waiting.delete(author)
   }
 
-  #waitFor(author: string, waiting: Held[], first: Held): void {
+  #waitFor(author: OriginId, waiting: Held[], first: Held): void {
     const leftMs = Math.max(0, first.untilMs - this.#clock.monoMs())
     this.#api.cover(first.message.after, leftMs, (error) => {
       // The node will not receive the writes any more. Its subscribers learn of the gap when their connections end.
