@@ -93,7 +93,6 @@ const TEXTS = {
   writeBelowClockAhead:
     'a write is older than a version that its client has seen, because the clock of its node may not follow that far',
   mirrorAtNodeBehind: 'a mirror reverts to an older state, after it has told the program that its node is behind',
-  mirrorBehindSlowLink: 'a mirror lags by more than its age, because its link is slower than the changes',
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
   unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',
   failedDeviceDisk: 'a device has forgotten what became of a change, or its cluster, because its disk was failing',

@@ -28,6 +28,7 @@ export interface ClientParts<V> {
     | 'dialProgressMs'
     | 'heardMs'
     | 'uncertainMs'
+    | 'pauses'
     | 'lastCode'
     | 'lastReason'
   >

@@ -55,16 +55,18 @@ export class ClusterLink {
   }
 
   get ageMs(): number {
-    const { entries, link, clock } = this.#device
+    const { entries, clock } = this.#device
     if (entries.isFull) return Number.POSITIVE_INFINITY
-    if (this.isCurrent) return link.uncertainMs
-    return Math.max(0, clock.wallMs() - (this.#savedMs ?? Number.NEGATIVE_INFINITY))
+    if (this.#session?.watch.state === 'current') return this.#session.watch.ageMs
+    const ageMs = clock.wallMs() - (this.#savedMs ?? Number.NEGATIVE_INFINITY)
+    // The device's clock was set back, so the age is unknown.
+    return ageMs < 0 ? Number.POSITIVE_INFINITY : ageMs
   }
 
   /** The Unix time up to which the entries are known to be complete. */
   #completeUntilMs(): number | undefined {
-    const { link, clock } = this.#device
-    return this.isCurrent ? clock.wallMs() - Math.ceil(link.uncertainMs) : this.#savedMs
+    const watch = this.#session?.watch
+    return watch?.state === 'current' ? this.#device.clock.wallMs() - Math.ceil(watch.ageMs) : this.#savedMs
   }
 
   get error(): HearsayError | undefined {

@@ -35,10 +35,19 @@ export class NodeWatch {
   #isAskingForOld = false
   /** The latest item of the watch, if it is a cursor that is waiting for the queries about old entries. */
   #waitingCursor: WatchCursor | undefined
+  /** While events are staged: the time up to which the application had all changes, in that of the link's `pauses`. */
+  #stagedSinceMs: number | undefined
 
   constructor(node: ConnectedNode) {
     this.#node = node
     this.#startWatches()
+  }
+
+  /** How long a mirror that is `current` may have been missing changes. */
+  get ageMs(): number {
+    const { link } = this.#node.device
+    const stagedMs = this.#stagedSinceMs === undefined ? 0 : link.pauses.nowMs() - this.#stagedSinceMs
+    return Math.max(link.uncertainMs, stagedMs)
   }
 
   stop(): void {
@@ -49,7 +58,7 @@ export class NodeWatch {
 
   /** Starts or restarts the watches. A mirror above `bytesMax` watches a single key, only to learn the node's time. */
   #startWatches(): void {
-    const { bytes, prefix, entries } = this.#node.device
+    const { bytes, prefix, entries, link } = this.#node.device
     const { prefixes, isOver } = this.#node
     this.stop()
     if (isOver) return
@@ -82,6 +91,7 @@ export class NodeWatch {
         }
         this.#applyCursor(scope, item)
       } else {
+        this.#stagedSinceMs ??= link.pauses.nowMs() - link.uncertainMs
         entries.stageEvent(item)
         if (entries.checkFull()) this.#startWatches()
       }
@@ -103,7 +113,10 @@ export class NodeWatch {
       push: (item) => receive(full, item),
       // A batch may span several watches, and only the session's cursor is a boundary for all of them.
       boundary: () => {
-        if (prefixes.length === 1 && this.#isLive && !entries.isFull) entries.applyStaged()
+        const mayApply = prefixes.length === 1 && this.#isLive && !entries.isFull
+        if (!mayApply) return
+        entries.applyStaged()
+        this.#stagedSinceMs = undefined
       },
       ownCursor: (own) => {
         if (prefixes.length === 1) receive(full, own)
@@ -137,6 +150,7 @@ export class NodeWatch {
     }
     for (const entry of old) if (this.#oldEntries.get(entry) && entries.isUnconfirmed(entry)) entries.discard(entry)
     entries.reached(scope, cursor)
+    this.#stagedSinceMs = undefined
     this.#isLive = true
     this.#advanced('current', cursor)
   }

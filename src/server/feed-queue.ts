@@ -57,6 +57,8 @@ export class FeedQueue {
   #waitingBytes = 0
   /** At most three: changes and the page behind them, and one group with a cursor. */
   #groups: Group[] = []
+  /** The number of groups that were ever added. */
+  #addedCount = 0
   /** The entries that are charged to the account, because the sink did not accept them immediately. */
   readonly #charged = new Set<Entry>()
 
@@ -71,6 +73,17 @@ export class FeedQueue {
 
   get nextGroup(): GroupHeader | undefined {
     return this.#groups[0]?.header
+  }
+
+  /** The number of the group that contains the latest entry, or will contain it once it is sealed. */
+  get endMark(): number {
+    return this.#addedCount + (this.#waiting.size > 0 ? 1 : 0)
+  }
+
+  /** Whether entries up to this `endMark` remain. */
+  holdsUpTo(mark: number): boolean {
+    const finishedCount = this.#addedCount - this.#groups.length
+    return finishedCount < Math.min(mark, this.endMark)
   }
 
   get hasCursor(): boolean {
@@ -115,6 +128,7 @@ export class FeedQueue {
   }
 
   addGroup(header: GroupHeader, entries: readonly Entry[]): void {
+    this.#addedCount++
     this.#groups.push({ header, entries, isCharged: false })
   }
 

@@ -267,6 +267,19 @@ describe('watch', () => {
     expect(await hintFor('later')).toBe('')
   })
 
+  it('continues from the cursor of ready', async () => {
+    const untilReady = async (...flags: string[]): Promise<unknown[]> => {
+      const watch = start(['watch', '--prefix', 'jobs/', '--json', ...flags, '--url', node.url])
+      await watch.stdout.until(/"ready".*\n/)
+      watch.stop()
+      return lines((await watch.ended).stdout)
+    }
+    await node.put('jobs/a', 1)
+    const { cursor } = (await untilReady()).at(-1) as { cursor: string }
+    await node.put('jobs/b', 2)
+    expect(await untilReady('--from', cursor)).toMatchObject([{ key: 'jobs/b' }, { type: 'ready' }])
+  })
+
   it('distinguishes expiries from deletes', async () => {
     const watches = [[], ['--json']].map((flags) => start(['watch', 'k', ...flags, '--url', node.url]))
     for (const { stdout } of watches) await stdout.until(/ready.*\n/)
@@ -277,7 +290,7 @@ describe('watch', () => {
     const [text, asJson] = await Promise.all(watches.map(async ({ ended }) => (await ended).stdout))
     expect(text).toBe('ready\nput\tk\t1\nexpire\tk\n')
     expect(lines(asJson ?? '')).toEqual([
-      { type: 'ready' },
+      { type: 'ready', cursor: expect.any(String) },
       { type: 'put', key: 'k', value: 1, version, expiresAt: expect.any(Number) },
       { type: 'delete', key: 'k', version, cause: 'expire' },
     ])

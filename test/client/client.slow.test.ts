@@ -42,7 +42,7 @@ describe('a remote watch', () => {
     const { host } = serve(A)
     const watch = client().watch()
     await time.settle()
-    expect(await take(watch, 1)).toEqual([{ type: 'ready' }])
+    expect(await take(watch, 1)).toEqual([{ type: 'ready', cursor: expect.any(String) }])
     const count = 2 * FEED_CHANGES_MAX + FEED_ENTRIES_MAX
     host.merge(entries('k', count))
     await time.settle()
@@ -51,7 +51,7 @@ describe('a remote watch', () => {
       await take(watch, Math.min(FEED_ENTRIES_MAX, count - read))
       await time.settle()
     }
-    expect(await take(watch, 1)).toEqual([{ type: 'ready' }])
+    expect(await take(watch, 1)).toEqual([{ type: 'ready', cursor: expect.any(String) }])
   })
 
   it('receives the state no faster than its reader reads', async () => {
@@ -67,6 +67,6 @@ describe('a remote watch', () => {
       expect(await take(watch, FEED_ENTRIES_MAX)).toHaveLength(FEED_ENTRIES_MAX)
       await time.settle()
     }
-    expect(await take(watch, 1)).toEqual([{ type: 'ready' }])
+    expect(await take(watch, 1)).toEqual([{ type: 'ready', cursor: expect.any(String) }])
   })
 })

@@ -203,6 +203,15 @@ describe('a client that resumes a watch', () => {
     expect(await events(await ask('watch', { headers: { 'last-event-id': '17' } }), 'ready')).toContain('reset')
   })
 
+  it('repeats nothing after the id of ready', async () => {
+    await node.put('done/a', Buffer.from('1'))
+    const stream = eventsOf(await ask('watch?prefix=done/'))
+    await stream.next()
+    const { value: ready } = await stream.next()
+    const resumed = await ask('watch?prefix=done/', { headers: { 'last-event-id': ready.id } })
+    expect(await events(resumed, 'ready')).toEqual(['ready'])
+  })
+
   it('gets no existing entry with changesOnly, whether or not the node knows its id', async () => {
     await node.batch(['k', 'l'].map((key) => ({ type: 'put', key, value: Buffer.from('1') })))
     const { value: first } = await eventsOf(await ask('watch?changesOnly')).next()

@@ -136,7 +136,7 @@ describe('pipelined commands', () => {
     expect(await send(['INCR n', 'CLIENT REPLY SKIP', 'INCR n', 'INCR n'])).toBe(':3\r\n:5\r\n')
 
     const watch = startClient(made.url).watch('job')
-    expect((await watch.next()).value).toEqual({ type: 'ready' })
+    expect((await watch.next()).value).toEqual({ type: 'ready', cursor: expect.any(String) })
     expect(await send(['SET job:1 1', 'SET job:2 2', 'SET job:1 3'])).toBe('+OK\r\n'.repeat(3))
     for (const [key, value] of Object.entries({ 'job:1': 1, 'job:2': 2 }))
       expect((await watch.next()).value).toMatchObject({ key, value })

@@ -31,7 +31,14 @@ function setUp() {
     const events = (entries: readonly Entry[]): void => {
       for (const { key, value } of entries) reader.sizes.set(key, value?.length ?? 0)
     }
-    const sink = { canTake, canTakeState: canTake, events, overflow: () => expect.fail('overflow'), ended() {} }
+    const sink = {
+      canTake,
+      canTakeState: canTake,
+      events,
+      overflow: () => expect.fail('overflow'),
+      ended() {},
+      cursor() {},
+    }
     const budget = { max: 2 * MAPS, waiting: 0 }
     const feed = new WatchFeed({ reads: host.reads, range: {}, timers: time, budget, mirror, sink })
     await time.settle()

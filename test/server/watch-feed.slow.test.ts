@@ -66,6 +66,7 @@ function setUp(range: KeyRange = {}, budget: FeedBudget = { max: 100, waiting: 0
         canTake: () => listener.canTake(),
         canTakeState: () => listener.canTake(),
         ended: () => {},
+        cursor: () => {},
         events: (entries, ready, _reset, isBoundary) => {
           listener.take(entries, ready)
           if (isBoundary) listener.onBoundary()

@@ -48,22 +48,12 @@ function checkedMirror(steps: readonly Step[] = []) {
   return { n1, ledger, connectTo, deliverValue, runSeconds }
 }
 
-describe('a change that has not reached the mirror', () => {
-  function lag({ slowNode = 'n1', seconds = 8 }): void {
-    const { n1, runSeconds } = checkedMirror([
-      { kind: 'bandwidth', atMs: 0, forMs: 10_000, nodes: [slowNode], bytesPerSecond: 200 },
-    ])
-    n1.host.reads.set('k', VALUE)
-    runSeconds(seconds)
-  }
-
-  it('may wait on a slow link', () => {
-    expect(() => lag({})).not.toThrow()
-  })
-
-  it.each([{ slowNode: 'n2' }, { seconds: 20 }])('is reported with %j', (facts) => {
-    expect(() => lag(facts)).toThrow(MISSED)
-  })
+it('a change that waits on a slow link is reported', () => {
+  const { n1, runSeconds } = checkedMirror([
+    { kind: 'bandwidth', atMs: 0, forMs: 10_000, nodes: ['n1'], bytesPerSecond: 200 },
+  ])
+  n1.host.reads.set('k', VALUE)
+  expect(() => runSeconds(8)).toThrow(MISSED)
 })
 
 describe('a value that the node of the mirror does not have', () => {

@@ -436,6 +436,29 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     expect(await watch.next()).toEqual({ done: true, value: undefined })
   })
 
+  for (const changesOnly of [false, true])
+    it(`repeats nothing after the cursor of ready, with changesOnly: ${changesOnly}`, async () => {
+      await using kv = await open(string)
+      let from: string | undefined
+      const runJob = async (): Promise<string[]> => {
+        const seen: string[] = []
+        for await (const event of kv.watch({ from, changesOnly })) {
+          if (event.type !== 'ready') seen.push('key' in event ? event.key : event.type)
+          else {
+            from = event.cursor
+            break
+          }
+        }
+        return seen
+      }
+      await kv.put('a', '1')
+      await runJob()
+      await kv.put('b', '1')
+      const second = await runJob()
+      await kv.put('c', '1')
+      expect([second, await runJob(), await runJob()]).toEqual([['b'], ['c'], []])
+    })
+
   it('watches a single key, and an empty store', async () => {
     await using kv = await open(string)
     await using watch = kv.watch({ key: 'k' })
@@ -942,7 +965,7 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     await using fields = map.watch()
     await using members = set.watch()
     await using scores = ranking.watch()
-    const ready = { type: 'ready' }
+    const ready = { type: 'ready', cursor: expect.any(String) }
     const put = (key: string, value: unknown) => ({ type: 'put', key, value })
     const gone = (key: string) => ({ type: 'delete', key, cause: 'delete' })
     expect(await take(fields, 3)).toMatchObject([put('', 'first'), put('a', [1]), ready])
@@ -986,10 +1009,10 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
       await set.add(...namesUpTo(300))
       await using watch = set.watch()
       using mirror = await set.mirror().ready
-      expect((await take(watch, 301)).at(-1)).toEqual({ type: 'ready' })
+      expect((await take(watch, 301)).at(-1)).toEqual({ type: 'ready', cursor: expect.any(String) })
       expect(mirror.size).toBe(300)
       await end()
-      expect(await take(watch, 2)).toEqual([{ type: 'reset' }, { type: 'ready' }])
+      expect(await take(watch, 2)).toEqual([{ type: 'reset' }, { type: 'ready', cursor: expect.any(String) }])
       await holds(mirror, () => mirror.size === 0)
     }
   })

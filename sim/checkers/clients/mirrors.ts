@@ -15,8 +15,6 @@ import { putsOf } from '../../oracle/shown-batches.ts'
 
 /** The longest delay from a node to a mirror. For an expiry it includes the wait for the node's next tick. */
 const IN_FLIGHT_MS = 1_000
-/** A frame that began on a slow link may take this long after the bandwidth has returned. */
-const DRAINED_MS = 3_000
 /** A client closes a connection after 8 s of silence, which it checks every 2 s. */
 const SILENCE_MS_MAX = 11_000
 /** After the nodes have converged, a mirror must be in sync within this time, ms. */
@@ -213,20 +211,11 @@ export class Mirrors extends SceneChecker implements Checker {
     const completeUntilMs = ageMs > 0 ? nowMs - ageMs : Math.max(heardMs, nowMs - SILENCE_MS_MAX)
     for (const [key, sinceMs] of missedSinceMs) {
       if (sinceMs + IN_FLIGHT_MS >= completeUntilMs) continue
-      if (this.isExempt('mirrorBehindSlowLink', this.#wasLinkSlow(source, completeUntilMs))) continue
       const missed = `has missed a change of ${key} at ${source?.node.name} for ${Math.round(nowMs - sinceMs)} ms`
       throw this.broken(
         `the mirror of ${name} ${missed}: it shows ${show(mirror.get(key))}, and its age is ${ageMs} ms`,
       )
     }
-  }
-
-  /** Whether the node had little bandwidth at this time or shortly before, so that changes may have been queued. */
-  #wasLinkSlow(source: Connection | undefined, atMs: number): boolean {
-    return this.scene.plan.steps.some((step) => {
-      if (step.kind !== 'bandwidth' || !step.nodes.includes(source?.node.name ?? '')) return false
-      return step.atMs <= atMs && atMs <= step.atMs + step.forMs + DRAINED_MS
-    })
   }
 }
 

@@ -36,7 +36,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I39',
     text: 'The age of a mirror leaves out the time for which its connection was silent before it broke.',
     file: 'src/client/connection/pause-detector.ts',
-    find: 'Math.min(this.#heardMs, this.#unconfirmedSinceMs ?? this.#heardMs)',
+    find: 'Math.min(lagSinceMs, this.#unconfirmedSinceMs ?? this.#heardMs)',
     replace: 'this.nowMs()',
   },
   {

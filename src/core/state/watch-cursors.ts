@@ -79,7 +79,6 @@ export class WatchCursors {
 
   /** The cursor for the current state; `undefined` while some writes or expiries have not been reported to watchers. */
   now(): WatchCursor | undefined {
-    this.#lastResult = undefined
     const { coverage, clock } = this.#state
     const at = clock.last
     if (!this.#isSettled) return undefined

@@ -157,6 +157,14 @@ it('a busy program that reads the age keeps its connection, although its timers 
   expect(net.dialled).toEqual([A])
 })
 
+it('an offline mirror without a connection has an unknown age after its clock was set back', async () => {
+  const { time, net, mirror, pause } = await inSync(onDevice, 'sleep')
+  net.kill(A)
+  await time.settle()
+  pause(-3_600_000)
+  expect(mirror.ageMs).toBe(Number.POSITIVE_INFINITY)
+})
+
 it('a pause does not make a Yjs provider on a device lose its sync', async () => {
   const { mirror, pause } = await inSync(onDevice, 'sleep')
   pause()
