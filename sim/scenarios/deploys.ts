@@ -136,6 +136,7 @@ class Fleet {
   readonly #disks: 'none' | 'all' | 'some'
   /** The oldest first. */
   #running: readonly string[]
+  readonly #diskless = new Set<string>()
 
   constructor(rng: Rng, names: readonly string[], disks: 'none' | 'all' | 'some') {
     this.#rng = rng
@@ -186,6 +187,7 @@ class Fleet {
       const name = `p${this.everyName.length + 1}`
       const isDiskless = this.#disks === 'some' ? this.#rng() < 0.5 : this.#disks === 'none'
       this.steps.push({ kind: 'join', atMs: this.nowMs, forMs: 0, name, isDiskless })
+      if (isDiskless) this.#diskless.add(name)
       this.everyName.push(name)
       this.#running = [...this.#running, name]
     }
@@ -197,8 +199,16 @@ class Fleet {
     // Mixed clusters use `leave`: a voter with a disk that merely stops may return, so it never hands its seat to a
     // diskless node.
     const how = this.#disks === 'some' ? 'leave' : anyOf(this.#rng, ['stop', 'stop', 'leave'] as const)
-    for (const name of names) this.#removeBy(name, how, this.nowMs + Math.round(this.#rng() * spreadMs))
+    for (const name of this.#withoutLastDisk(names))
+      this.#removeBy(name, how, this.nowMs + Math.round(this.#rng() * spreadMs))
     this.nowMs += spreadMs + Math.round(between(this.#rng, READY_MS, 2 * READY_MS))
+  }
+
+  /** The last disk of a mixed cluster would refuse to leave, so the supervisor keeps it. */
+  #withoutLastDisk(names: readonly string[]): readonly string[] {
+    const disks = this.#running.filter((name) => !this.#diskless.has(name))
+    const removesAllDisks = this.#disks === 'some' && disks.every((name) => names.includes(name))
+    return removesAllDisks ? names.filter((name) => name !== disks.at(-1)) : names
   }
 
   #removeBy(node: string, how: RemoveFault['how'], atMs: number): void {

@@ -68,7 +68,8 @@ export class SessionAccess {
     const hasSecret = this.#hasSecret()
     // A token does not save a link whose secret has been removed, because that secret may have leaked.
     const hasLostSecret = link.secretId !== undefined && !hasSecret
-    const usesToken = text !== undefined && secrets.all.length > 0 && !(hasSecret && isSignedInPlaceOfSecret(text))
+    const standsInForSecret = hasSecret && text !== undefined && isSignedInPlaceOfSecret(text)
+    const usesToken = text !== undefined && secrets.all.length > 0 && !standsInForSecret
     if (!usesToken || hasLostSecret) {
       const refusal = this.#refusalWithoutToken()
       if (refusal === undefined) this.#rights = ALL_RIGHTS

@@ -178,10 +178,15 @@ describe('leave', () => {
     ['a fixed voter', { voters: ['n1'], quorum }, /^hearsay: n1 is a fixed voter.*\n$/],
     ['an automatic voter', { voters: ['n1'], quorum: { ...quorum, isSelfNamed: true } }, /^$/],
     ['a member beside fixed voters', { voters: ['n2'], quorum }, /^$/],
-    ['the last data folder', { hasLastDataDir: true }, /^hearsay: .*keep the disk of n1.*\n$/],
   ])('succeeds, and warns only if the cluster becomes fragile: %s', async (_, status, warning) => {
     host.pretend(status)
     expect(await run(['leave', '--url', url])).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) })
+  })
+
+  it('refuses the last data folder, also for a node that would leave', async () => {
+    host.pretend({ hasLastDataDir: true })
+    expect(await run(['leave', '--url', url])).toMatchObject({ code: 5, stderr: expect.stringContaining('last copy') })
+    expect(host.commands).toEqual([])
   })
 
   it('advises forgetting a node with a failed disk at another address', async () => {

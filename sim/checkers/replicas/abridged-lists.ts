@@ -37,6 +37,7 @@ export class AbridgedLists extends SceneChecker implements Checker {
       'abridgedQuery',
       'durabilityQuery',
       'durabilityReply',
+      'leavingReply',
     ],
   }
   /** By id, which is random. */
@@ -100,6 +101,7 @@ export class AbridgedLists extends SceneChecker implements Checker {
         this.#noteQuery(body.number, new Map(body.writes))
         break
       case 'durabilityReply':
+      case 'leavingReply':
         if (this.#abridgedQueries.has(body.number)) this.#checkConfirmation(replica, body.number)
         break
       case 'piece':

@@ -11,6 +11,8 @@ import type { DurabilityQueries } from '../writes/durability-queries.ts'
 
 /** How often an unanswered query is repeated. */
 const RETRY_MS = 1_000
+/** The number of members that one round of a search dials. */
+const SEARCH_DIALS = 3
 
 export class HandOver {
   readonly #context: ReplicaContext
@@ -58,13 +60,30 @@ export class HandOver {
     return this.#durabilityQueries.hasConfirmed(member, this.query)
   }
 
+  /** Whether this member was leaving when it last confirmed the writes. */
+  isLeaving(member: string): boolean {
+    return this.isConfirmedBy(member) && this.#durabilityQueries.wasLeaving(member)
+  }
+
+  /** Dials a few of these members, chosen at random. */
+  dialSome(members: readonly string[]): void {
+    const { effects, options } = this.#context
+    const rest = [...members]
+    for (let dials = 0; dials < SEARCH_DIALS && rest.length > 0; dials++) {
+      const [member] = rest.splice(Math.floor(options.rng() * rest.length), 1)
+      if (member !== undefined) effects.dial(member)
+    }
+  }
+
   #ask(now: Now): void {
     const { membership, effects } = this.#context
     this.#retryMs = now.monoMs + RETRY_MS
     // Without a link, nobody could confirm the writes.
     if (this.peers().length === 0) for (const name of membership.topology.names) effects.dial(name)
     const lacking = this.peers().filter((peer) => !this.isConfirmedBy(peer))
-    this.#durabilityQueries.ask(lacking)
+    // A peer that was leaving may have been told to stay since.
+    const leaving = this.peers().filter((peer) => this.isLeaving(peer))
+    this.#durabilityQueries.ask([...lacking, ...leaving])
     for (const peer of lacking) this.#antiEntropy.sendDigest(peer, now)
   }
 }

@@ -10,7 +10,7 @@ it('a query that arrives before its write triggers one fsync when the write arri
   const { replica } = ReplicaBench.ready('a')
   const { effects } = replica
   const received = new Coverage()
-  const queries = new DurabilityQueries(replica, 0)
+  const queries = new DurabilityQueries(replica, 0, () => false)
   const origin = 'b/1/1/aaaaaaaaaa'
   queries.receive('b', { kind: 'durabilityQuery', number: 1, writes: [[origin, 2 ** 50]] }, received.versionVector)
   queries.hurry(received.versionVector)
@@ -25,14 +25,14 @@ describe('the replies to durability queries', () => {
   it('are kept only for members, and only while a query needs them', () => {
     const { replica } = ReplicaBench.ready('a')
     const { membership } = replica
-    const queries = new DurabilityQueries(replica, 0)
+    const queries = new DurabilityQueries(replica, 0, () => false)
     const number = queries.next([])
     const now = { wallMs: 1, monoMs: 1 }
     const runs = ['b', 'c', 'd'].map((name) => `${name}/1/1/aaaaaaaaaa`)
     for (const run of runs) {
       const heartbeat = initialHeartbeat(run, 1, '', 1)
       membership.applyUpdate({ heartbeat, status: 'alive', suspectedBy: '' }, 'b', false, now)
-      queries.receiveReply(run.slice(0, 1), number)
+      queries.receiveReply(run.slice(0, 1), number, false)
     }
     expect(queries.answered()).toEqual([number, number, number])
     membership.forgetting.forget(runs[0] ?? '', 'by a test')
