@@ -23,8 +23,8 @@ export interface VoterCommands {
    * automatically. If the cluster has automatic voters, these members replace them, and all leases and saved state are
    * kept. Resolves when all new voters have stored the change.
    *
-   * Fails with `ERR_NOT_ALLOWED` if the cluster has different fixed voters. `ERR_NO_SUCH_MEMBER` and `ERR_TIMEOUT` mean
-   * that a member did not respond, and nothing has changed unless the error has `maybeApplied`. If the node has ever
+   * Fails with `ERR_NOT_ALLOWED` if the cluster has different fixed voters. `ERR_NO_SUCH_MEMBER` means that a name is
+   * unknown, and `ERR_TIMEOUT` that a member did not respond; nothing has changed unless the error has `maybeApplied`. If the node has ever
    * seen automatic voters, even a repeated call needs a quorum. An embedded node waits until `timeout`, by default
    * without a limit, and then finishes the attempt in progress.
    *
@@ -35,12 +35,13 @@ export interface VoterCommands {
   /**
    * Lets the cluster choose its voters from now on, so that they follow its membership. Leases and saved state are kept. A
    * cluster without voters names its first ones. `ERR_TIMEOUT`: too few voters answered, and unless the error has
-   * `maybeApplied`, nothing has changed. `ERR_NO_VOTERS`: the cluster could not name its first voters.
+   * `maybeApplied`, nothing has changed. `ERR_NO_MAJORITY`: the cluster cannot select its first voters yet.
+   * `ERR_NO_VOTERS`: it never will, because a seed rejects the node.
    */
   autoVoters(options?: CallOptions): Promise<void>
   /**
    * Replaces the voter `former` with the member `next`, and resolves once `next` is voting. Fails with
-   * `ERR_NO_SUCH_MEMBER` if `former` is not a voter. After `ERR_NO_MAJORITY`, too few of the other voters responded,
+   * `ERR_NO_SUCH_MEMBER` if `former` is not a voter. After `ERR_NO_MAJORITY`, `next` or too many of the other voters were absent,
    * and nothing has changed. After `ERR_TIMEOUT`, `next` has become a voter, but is still recovering its predecessor's
    * promises from the others.
    */

@@ -1,6 +1,6 @@
 /** Finds the problems of a cluster in the reports of its nodes, and gives advice. */
 
-import { FORGET_RISK } from '../core/election/base/advice.ts'
+import { FORGET_EFFECT, FORGET_RISK } from '../core/election/base/advice.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkRejectedFiles, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
@@ -53,10 +53,11 @@ export function diagnose(
     ...checkMemoryOfPastRuns(statuses),
     ...checkKeyHistory(statuses),
   ]
-  return isForgettingRisky(statuses) ? findings.map(withForgetRisk) : findings
+  const warning = isForgettingRisky(statuses) ? `${FORGET_EFFECT}; ${FORGET_RISK}` : FORGET_EFFECT
+  return findings.map((finding) => withForgetWarning(finding, warning))
 }
 
-function withForgetRisk(finding: Finding): Finding {
+function withForgetWarning(finding: Finding, warning: string): Finding {
   const { advice = '' } = finding
-  return /\bforget\b/.test(advice) ? { ...finding, advice: `${advice}; ${FORGET_RISK}` } : finding
+  return /\bforget\b/.test(advice) ? { ...finding, advice: `${advice}; ${warning}` } : finding
 }

@@ -7,7 +7,9 @@ import {
   FIRST_VOTERS_RISK,
   onlyVoterAdvice,
   SECOND_SET,
+  SET_AGAIN_EFFECT,
   SET_AGAIN_RISK,
+  SET_EFFECT,
   TRUST_DISK_ADVICE,
 } from '../core/election/base/advice.ts'
 import { MESH_MAX } from '../core/membership/topology.ts'
@@ -17,6 +19,7 @@ import type { NodeView } from './node-inspection.ts'
 import { byNumber, count, listWords, namesOrCount } from './words.ts'
 
 const found = findingsOf('voters')
+const UNNAMED = 'no voters are set, so nobody can get a lease'
 const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
 
 /** `unknown`: no node that has answered reports a quorum, for example while all read their logs. */
@@ -52,11 +55,12 @@ function checkOption({ name, votersWanted: wanted, voters }: StatusReport, mode:
   const set = `hearsay voters set ${wanted.join(' ')}`
   const ofFixed =
     wanted.length === voters.length ? 'hearsay voters replace FORMER NEXT' : `hearsay voters auto && ${set}`
+  const command = mode === 'automatic' ? `${set}; ${SET_EFFECT}` : ofFixed
   return [
     found(
       'warn',
       what,
-      `correct the option, or change the voters with: ${mode === 'automatic' ? set : ofFixed}`,
+      `correct the option, or change the voters with: ${command}`,
       'the-option-voters-names-other-nodes',
     ),
   ]
@@ -110,13 +114,33 @@ function checkFixed(
 }
 
 function checkUnnamed(inspections: readonly NodeView[], members: readonly MemberReport[]): readonly Finding[] {
-  const wishes = inspections.flatMap(({ status: { votersWanted } }) => (votersWanted ? [votersWanted] : []))
+  const statuses = inspections.map(({ status }) => status)
+  const wishes = statuses.flatMap(({ votersWanted }) => (votersWanted ? [votersWanted] : []))
   if (wishes.length === 0) return []
-  const wanted = wishes.find(({ length }) => length > 0) ?? []
-  const missing = notAlive(wanted, members)
-  const start = missing.length === 0 ? '' : `start ${listWords(missing)}; `
-  const advice = `${start}${FIRST_VOTERS_RISK}; then give the nodes the option voters, or once all voters are up, run: hearsay voters set ${wanted.join(' ') || 'NAME…'}`
-  return [found('warn', 'no voters are set, so nobody can get a lease', advice, 'no-voters-are-set')]
+  const finding = (what: string, advice?: string): readonly Finding[] => [
+    found('warn', what, advice, 'no-voters-are-set'),
+  ]
+  const option = statuses.find(({ hasVotersOption }) => hasVotersOption)?.votersWanted
+  if (option !== undefined) {
+    const missing = notAlive(option, members)
+    if (missing.length > 0)
+      return finding(`${UNNAMED}: the option voters waits for all of them`, `start ${listWords(missing)}`)
+    return finding(
+      `${UNNAMED}: the option voters normally sets them within about a minute, and the log says what it waits for`,
+    )
+  }
+  if (statuses.some(({ votersWaitMs = 0 }) => votersWaitMs > 0))
+    return finding(`${UNNAMED} for ${longestWait(statuses)}, until the leases from before the restore have expired`)
+  const former = wishes.find(({ length }) => length > 0)
+  const auto = `${FIRST_VOTERS_RISK}; then make any agreed call, or run: hearsay voters auto`
+  if (former === undefined) return finding(UNNAMED, auto)
+  const set = `only if you want ${listWords(former)} permanently, start them and run: hearsay voters set ${former.join(' ')}`
+  return finding(UNNAMED, `${auto}; ${set}; ${SET_EFFECT}`)
+}
+
+/** `another 42 s` */
+function longestWait(statuses: readonly StatusReport[]): string {
+  return `another ${Math.ceil(Math.max(...statuses.map(({ votersWaitMs = 0 }) => votersWaitMs)) / 1_000)} s`
 }
 
 function notAlive(names: readonly string[], members: readonly MemberReport[]): readonly string[] {
@@ -137,6 +161,10 @@ function checkMajority(
   if (present <= voters.length / 2) {
     const few = `${present === 0 ? 'none' : `only ${present}`} of ${voters.length} voters can vote`
     const what = `${byNumber(voters, 'the only voter cannot vote', few)}, so leases and agreed calls fail`
+    const waiting = statuses.filter(({ name, votersWaitMs = 0 }) => learning.includes(name) && votersWaitMs > 0)
+    const doesWaitingSuffice = present + waiting.length > voters.length / 2
+    if (doesWaitingSuffice)
+      return [found('fail', `${what} for ${longestWait(waiting)}`, undefined, 'there-is-no-quorum')]
     return [found('fail', what, adviceWithoutQuorum(voters, missing, members), 'there-is-no-quorum')]
   }
   return absent.map((voter) => {
@@ -169,8 +197,10 @@ function adviceWithoutQuorum(
   const trust = missing.length > 0 && doesMajorityRun ? [TRUST_DISK_ADVICE] : []
   const single = voters.length === 1 ? missing.map(onlyVoterAdvice) : []
   const disks = byNumber(voters, 'the disk of the voter is', 'the disks of most voters are')
-  const wait = `if you have just set the voters again, wait about 80 s; otherwise, if ${disks} lost, waiting does not help, so run: hearsay voters set --again MEMBER…`
-  return [...start, ...single, ...trust, wait, SET_AGAIN_RISK].join('; ')
+  const again = `only if ${disks} lost, waiting does not help, so run: hearsay voters set --again MEMBER…`
+  // A node of the previous release does not report its wait.
+  const wait = missing.length === 0 ? ['if the voters have just started or been set again, wait up to 80 s'] : []
+  return [...start, ...single, ...trust, ...wait, again, SET_AGAIN_EFFECT, SET_AGAIN_RISK].join('; ')
 }
 
 /** A node without voters may select its own once it has forgotten the members that it cannot reach. */

@@ -27,8 +27,9 @@ it.each([false, true])('forget advises leave for the node that answered; termina
 
 it('doctor advises changing the cluster that it has checked', async () => {
   const other = await startNode({ name: 'b', voters: ['c'] })
+  await other.setVoters(['b'])
   const { stdout } = await run(['doctor', '--url', other.url, '--listen', '127.0.0.1:0'], { env })
-  expect(advised('voters set', stdout)).toEqual(['voters', 'set', 'c', '--url', other.url])
+  expect(advised('voters replace', stdout)).toEqual(['voters', 'replace', 'FORMER', 'NEXT', '--url', other.url])
 })
 
 it('doctor says that erasing the history affects all nodes', async () => {

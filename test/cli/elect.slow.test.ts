@@ -171,7 +171,7 @@ describeTogether('elect', () => {
       ends(1, /waiting for the lease job: no voters are set.*\n.*ERR_NO_VOTERS/),
     )
     const doctor = ['doctor', '--url', again.url, '--listen', '127.0.0.1:0']
-    expect((await run(doctor)).stdout).toMatch(/warn +voters +no voters are set.*\n.*hearsay voters set a --url \S+\n/)
+    expect((await run(doctor)).stdout).toMatch(/warn +voters +no voters are set.* for another \d+ s.*\n +see /)
     await again.setVoters(['a'])
     expect((await again.acquire('job')).token).toBeGreaterThan(token)
     expect((await run(doctor)).stdout).toMatch(/ok +voters/)

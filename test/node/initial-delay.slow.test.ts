@@ -2,22 +2,15 @@
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../sim/seeded-rng.ts'
-import { toPromise } from '../../src/client/calls/call-promise.ts'
 import { Deadline } from '../../src/client/calls/deadline.ts'
 import { type Client, connectOver } from '../../src/client/client.ts'
-import { json } from '../../src/client/codecs/codec.ts'
-import { electionsOf } from '../../src/client/leases/elections.ts'
-import type { Elections } from '../../src/client/leases/lease.ts'
-import type { Store } from '../../src/client/store/store.ts'
 import { FOUND_BY_PEERS_MS, INITIAL_DELAY_MS_MAX } from '../../src/core/election/base/former-peers.ts'
 import type { HearsayError } from '../../src/core/errors.ts'
 import type { Host } from '../../src/host/host.ts'
-import { embeddedStore, initialDelayEndOf } from '../../src/node/embedded-store.ts'
 import { DiskStage } from '../host/disk-stage.ts'
 import { startServer } from '../support/session-server.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
-
-type Caller = Store & Elections
+import { type Caller, embedded } from './staged-caller.ts'
 
 const ALL = ['a', 'b', 'c']
 const FIXED_PORT = { isAddressNew: false }
@@ -33,20 +26,6 @@ const CALLS = {
   'concurrent updates': (kv: Caller) => Promise.all(Array.from({ length: 20 }, () => increment(kv))),
   lead: (kv: Caller) => kv.lead('job', async () => {}, { timeout }),
   'acquire beside a put': (kv: Caller) => Promise.all([acquire(kv), put(kv)]),
-}
-
-function embedded({ time }: DiskStage, host: Host): Caller {
-  const source = {
-    clock: time,
-    timers: time,
-    compete: host.leases.compete,
-    watch: host.leases.watch,
-    requestVoters: (name: string) =>
-      toPromise((done) => host.command({ kind: 'firstVoters', name }, (error) => done(error))),
-    initialDelayEndMs: () => initialDelayEndOf(host, time),
-  }
-  const store = embeddedStore(host, json, async () => {}, { timers: time, clock: time })
-  return Object.assign(store, electionsOf(source, json))
 }
 
 /** Its link is not open yet. */
@@ -136,13 +115,13 @@ describe.each([
   it('fails one timeout after the delay if the voters still cannot be selected', async () => {
     const stage = new DiskStage()
     const kv = await callerOf(stage, 'a', undefined, [], { ...FIXED_PORT, voters: ALL })
-    expect((await outcomeOf(stage, put(kv), 5_000)).result).toBe('ERR_NO_VOTERS')
+    expect((await outcomeOf(stage, put(kv), 5_000)).result).toBe('ERR_NO_MAJORITY')
   })
 
   it('gets no more time at a new address', async () => {
     const stage = new DiskStage()
     const kv = await callerOf(stage, 'a', undefined, [], { voters: ALL })
-    expect((await outcomeOf(stage, put(kv), timeout + 100)).result).toBe('ERR_NO_VOTERS')
+    expect((await outcomeOf(stage, put(kv), timeout + 100)).result).toBe('ERR_NO_MAJORITY')
   })
 
   it('gets no more time for a missing quorum, even right after the selection', async () => {

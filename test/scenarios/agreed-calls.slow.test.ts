@@ -55,5 +55,5 @@ it('accepts --agree in put, get and del, and distinguishes missing voters from a
   expect(await hearsay('del k l')).toEqual(ends(2, 'ERR_USAGE'))
   expect(await hearsay('del k')).toMatchObject({ code: 0 })
   const waiting = await startNode({ voters: ['absent'] })
-  await expect.poll(() => hearsay(`get k --timeout 600 --url ${waiting.url}`)).toEqual(ends(4, 'ERR_NO_VOTERS'))
+  await expect.poll(() => hearsay(`get k --timeout 600 --url ${waiting.url}`)).toEqual(ends(4, 'ERR_NO_MAJORITY'))
 })

@@ -101,7 +101,13 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     this.#answered(id)
     if (code === 'ERR_VERSION_CHANGED') return
     if (this.isExempt('agreedCallAtStoppingNode', code === 'ERR_NOT_READY' && this.#isRemoved(call.node))) return
-    if (this.isExempt('waitForFirstVoters', code === 'ERR_NO_VOTERS' && call.sinceMs < this.#namedMs)) return
+    if (
+      this.isExempt(
+        'waitForFirstVoters',
+        code === 'ERR_NO_MAJORITY' && reason.includes('no voters yet') && call.sinceMs < this.#namedMs,
+      )
+    )
+      return
     if (this.isExempt('agreedCallAfterCrash', this.#followsCrash(call.sinceMs, CALL_MS_AFTER_CRASH))) return
     throw this.broken(`an agreed call at ${call.node.name} has failed: ${reason}`)
   }

@@ -86,7 +86,7 @@ async function show(
   if (all.length === 0 && !args.json)
     throw new HearsayError(
       'ERR_NO_VOTERS',
-      `no voters are set: the first agreed call selects them, or run \`hearsay voters auto\` or \`hearsay voters set NAME…\`; ${FIRST_VOTERS_RISK}`,
+      `no voters are set: the first agreed call selects them, or run \`hearsay voters auto\`, or \`hearsay voters set NAME…\` for fixed ones; ${FIRST_VOTERS_RISK}`,
     )
   const answers = await statusesOf(all, args, io)
   const holders = new Set(heldLeases(names, answers).map(({ holder }) => holder))

@@ -34,7 +34,8 @@ const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
 
 let hasWarned = false
 
-type OnNoVoters = (refusal: HearsayError) => void
+/** Reacts to a refusal for lack of voters, and returns the error with which the call ends if it times out now. */
+type OnNoVoters = (refusal: HearsayError) => HearsayError
 
 /** Elections that end together with their store. */
 export interface OpenElections<V> extends Elections<V> {
@@ -113,7 +114,8 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
 /** Requests automatic voters, one request at a time, and warns once if that fails. */
 function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
   let isAsking = false
-  let hasTold = false
+  /** Why the latest request has failed. */
+  let failure: HearsayError | undefined
   const request = async (refusal: HearsayError): Promise<void> => {
     if (isAsking) return
     isAsking = true
@@ -121,14 +123,19 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
       await source.requestVoters(name)
     } catch (error) {
       const { code, message } = error as HearsayError
-      if (hasTold || code === 'ERR_CLOSED') return
-      hasTold = true
-      warn(`lead: the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
+      if (code === 'ERR_CLOSED') return
+      const isExplained = code === 'ERR_NO_VOTERS' || code === 'ERR_NO_MAJORITY'
+      const reason = isExplained ? message : refusal.message
+      if (failure === undefined) warn(`lead: the lease ${name} must wait, because ${reason}`)
+      failure = new HearsayError(isExplained ? code : 'ERR_NO_MAJORITY', reason)
     } finally {
       isAsking = false
     }
   }
-  return (refusal) => void request(refusal)
+  return (refusal) => {
+    void request(refusal)
+    return failure ?? new HearsayError('ERR_NO_MAJORITY', 'the cluster has no voters yet, and is trying to select them')
+  }
 }
 
 /** Returns nothing if the lease was lost before the work was done. */
@@ -263,7 +270,7 @@ function acquireLease<V>(
         handle = source.compete(name, leaseMs, hear)
         const isFirst = news === undefined
         news = event
-        if (onNoVoters === undefined) noVoters?.(event)
+        if (onNoVoters === undefined) news = noVoters?.(event)
         else if (isFirst) onNoVoters(event)
       } else if (event.kind === 'waiting') {
         news = event

@@ -26,7 +26,8 @@ export interface AgreeOptions {
    * A quorum of the voters decides on the call, so all agreed calls of a key are linearizable. A read reflects every
    * agreed write that completed before it, and only one of several writes with the same `ifVersion` succeeds.
    *
-   * Fails with `ERR_NO_MAJORITY` or `ERR_NO_VOTERS` if the voters did not decide within `timeout` (default 10,000 ms).
+   * Fails with `ERR_NO_MAJORITY` if the voters did not decide within `timeout` (default 10,000 ms), or with
+   * `ERR_NO_VOTERS` if there are none and a seed rejects the node.
    * A client never retries an agreed write that a node may have received; its error has `maybeApplied`. Fails with
    * `ERR_INVALID_ARGUMENT` if the key has a merged value, or if `ack`, `after` or `maxStaleness` is set.
    */

@@ -208,7 +208,7 @@ export class Agreement {
       const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
       if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.timeoutReason(now) })
-      else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.firstVoters.reason(now) })
+      else calls.refuse(late, this.firstVoters.refusal(now))
     }
   }
 

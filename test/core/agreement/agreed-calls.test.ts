@@ -489,7 +489,7 @@ describe('a cluster without voters', () => {
     run(15_000, a, b, c, d)
     const op = a.agree('k')
     run(5_100, a, b, c, d)
-    expect(outcome(a, op)).toBe('ERR_NO_VOTERS')
+    expect(outcome(a, op)).toBe('ERR_NO_MAJORITY')
     expect(votersOf(a)).toEqual([])
   })
 
@@ -499,7 +499,7 @@ describe('a cluster without voters', () => {
     run(60_000, a)
     const op = a.agree('k')
     run(5_100, a)
-    expect(outcome(a, op)).toBe('ERR_NO_VOTERS')
+    expect(outcome(a, op)).toBe('ERR_NO_MAJORITY')
     expect(votersOf(a)).toEqual([])
   })
 

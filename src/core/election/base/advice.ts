@@ -12,6 +12,15 @@ export const FIRST_VOTERS_RISK: string = `first check that no unreachable node h
 /** For `voters set --again`. */
 export const SET_AGAIN_RISK: string = `first stop the former voters that you do not name, or you create ${SECOND_SET}`
 
+/** What `voters set` does permanently. */
+export const SET_EFFECT = 'this makes the voters fixed, so they no longer follow the members'
+
+/** What `voters set --again` does permanently. */
+export const SET_AGAIN_EFFECT = 'this discards the saved state of leases, and makes the voters fixed'
+
+/** What `forget` does permanently. */
+export const FORGET_EFFECT = 'forgetting cannot be undone, and deleted values can reappear if that node returns'
+
 /** For `forget`, after which the selection of the first voters no longer waits for that member. */
 export const FORGET_RISK: string = `forgetting a member that still runs, while no voters are known, can create ${SECOND_SET}`
 

@@ -4,6 +4,7 @@
  */
 
 import type { ReplicaContext } from '../../context/replica-context.ts'
+import type { ErrorCode } from '../../errors.ts'
 import { REDIAL_MS_MAX } from '../../membership/dialer.ts'
 import { nameOf, type OriginId } from '../../model/origin.ts'
 import type { Now } from '../../protocol/step.ts'
@@ -35,6 +36,19 @@ export class FormerPeers {
   /** The seed addresses at which no member answered, as of the latest tick. */
   get silentSeeds(): readonly string[] {
     return this.#silentSeeds
+  }
+
+  /**
+   * The code for a call that fails because the cluster could not select its first voters. A seed that rejects this node
+   * needs an operator. Every other obstacle ends by itself, or when absent nodes return, just like a missing quorum.
+   */
+  get codeWithoutVoters(): ErrorCode {
+    return this.#rejectingSeeds.length === 0 ? 'ERR_NO_MAJORITY' : 'ERR_NO_VOTERS'
+  }
+
+  /** Whether a member has announced voters whose list has not arrived yet. */
+  get awaitsList(): boolean {
+    return this.#rejectingSeeds.length === 0 && this.signOfOtherVoters !== undefined
   }
 
   /**

@@ -12,7 +12,13 @@ import type { FirstVotersPorts } from './first-voters-ports.ts'
 /** A wait is logged after this time, which is longer than the normal wait for former peers. */
 const NOTICE_MS = FOUND_BY_PEERS_MS + 500
 /** After these errors a later attempt may succeed. */
-const TEMPORARY: readonly ErrorCode[] = ['ERR_TIMEOUT', 'ERR_NO_SUCH_MEMBER', 'ERR_NOT_READY', 'ERR_NO_VOTERS']
+const TEMPORARY: readonly ErrorCode[] = [
+  'ERR_TIMEOUT',
+  'ERR_NO_SUCH_MEMBER',
+  'ERR_NOT_READY',
+  'ERR_NO_VOTERS',
+  'ERR_NO_MAJORITY',
+]
 
 export interface NamingRequest {
   readonly nodes: readonly string[]

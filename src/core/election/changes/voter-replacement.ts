@@ -139,6 +139,6 @@ export function refusalOf({ statusOf, voters }: ElectionPorts, former: string, n
   }
   if (statusOf(next) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is not a member` }
   if (voters.seatOf(next) !== undefined) return { code: 'ERR_INVALID_ARGUMENT', reason: `${next} is a voter already` }
-  if (statusOf(next) !== 'alive') return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is not alive: start it first` }
+  if (statusOf(next) !== 'alive') return { code: 'ERR_NO_MAJORITY', reason: `${next} is not alive: start it first` }
   return undefined
 }

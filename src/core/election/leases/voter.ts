@@ -346,6 +346,11 @@ export class Voter {
     return nowMs < this.#silentUntilMs
   }
 
+  /** How much longer it is silent, or 0. */
+  silenceMs(nowMs: number): number {
+    return Math.max(0, this.#silentUntilMs - nowMs)
+  }
+
   /** When the last vote expires that this voter has inherited without knowing its holder. */
   #unknownHoldersUntilMs(): number {
     let untilMs = this.#silentUntilMs

@@ -9,7 +9,7 @@ import type { Standings } from './standings.ts'
 
 type Availability = VoteState | 'unreachable'
 
-const SET_AGAIN_ADVICE = `if this lasts, most voters may have lost their disks: name new voters with \`hearsay voters set --again\`, but ${SET_AGAIN_RISK}`
+const SET_AGAIN_ADVICE = `if this lasts, most voters may have lost their disks: name new fixed voters with \`hearsay voters set --again\`, but ${SET_AGAIN_RISK}`
 
 export class Quorum {
   readonly #ports: ElectionPorts
