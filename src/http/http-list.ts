@@ -41,6 +41,7 @@ export function answerList(
   // The status can report this only before the first page.
   reads.check(range)
   let scan: Scan | undefined
+  let failure: HearsayError | undefined
 
   const readPage = (): string => {
     try {
@@ -53,8 +54,8 @@ export function answerList(
       return entries.map((entry) => lineOf(entry, checked)).join('')
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
-      // The status has already been sent, so the error is reported in the last line.
-      left = 0
+      // The status has already been sent, so the last line gives the error, and then the response is aborted.
+      failure = error
       return errorLine(error)
     }
   }
@@ -74,7 +75,10 @@ export function answerList(
   }
   // One page a turn, so that a long list does not block other clients.
   const pages: AsyncIterator<string> = {
-    next: () => new Promise((resolve) => timers.afterTurn(() => awaitPage(resolve))),
+    next: () => {
+      if (failure !== undefined) return Promise.reject(failure)
+      return new Promise((resolve) => timers.afterTurn(() => awaitPage(resolve)))
+    },
   }
   return {
     status: 200,
