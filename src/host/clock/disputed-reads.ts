@@ -7,14 +7,14 @@
 import { HearsayError } from '../../core/errors.ts'
 import { CLOCK_ADVICE } from '../../core/membership/clock-skew-detector.ts'
 import type { Entry } from '../../core/model/entry.ts'
-import { collectionKeyOf } from '../../core/model/hidden-key.ts'
+import { collectionKeyOf, shownKeyOf } from '../../core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
-import type { KeyRange } from '../../core/model/key-range.ts'
-import { nameOf } from '../../core/model/origin.ts'
+import { inRange, type KeyRange } from '../../core/model/key-range.ts'
+import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import type { Now } from '../../core/protocol/step.ts'
 import type { Replica } from '../../core/replica.ts'
 
-/** A range with more entries is refused if any value of the store is disputed. */
+/** A range with more entries may be refused if any value of the store is disputed. */
 const CHECKED_ENTRIES_MAX = 1_000
 
 /** A key, several keys or a range. */
@@ -48,25 +48,40 @@ export class DisputedReads {
   #checkKey(key: string): void {
     const { values, store } = this.#replica()
     const entry = values.visible.merged(key) ?? store.heldWithoutValue(key)
-    if (entry !== undefined && this.#isDisputed(entry, this.#contraryTimeMs(entry))) throw this.#error()
+    if (entry !== undefined && this.#isDisputed(entry)) throw this.#error()
   }
 
-  /** One peer cannot outvote this node, so only a majority stops scans and watches. */
   refusalOfRange(range: KeyRange): HearsayError | undefined {
-    const { clockSkewDetector, values } = this.#replica()
-    const { dispute } = clockSkewDetector
-    if (dispute?.kind !== 'outvoted') return undefined
-    const contraryMs = this.#now().monoMs + dispute.offsetMs
-    const owner = values.visible.merged(collectionKeyOf(range) ?? '')
-    if (owner !== undefined) return this.#isDisputed(owner, contraryMs) ? this.#error() : undefined
+    if (!this.isPossible) return undefined
+    const { visible } = this.#replica().values
+    const owner = visible.merged(collectionKeyOf(range) ?? '')
+    if (owner !== undefined) return this.#isDisputed(owner) ? this.#error() : undefined
     let checked = 0
     let isDisputed = false
-    values.visible.walk(range, false, (entry) => {
+    visible.walk(range, false, (entry) => {
       checked++
-      isDisputed = checked > CHECKED_ENTRIES_MAX ? this.#isAnyDisputed(contraryMs) : this.#isDisputed(entry, contraryMs)
+      isDisputed = checked > CHECKED_ENTRIES_MAX ? this.#mayBeDisputed(range) : this.#isDisputed(entry)
       return !isDisputed && checked <= CHECKED_ENTRIES_MAX
     })
     return isDisputed ? this.#error() : undefined
+  }
+
+  /** Whether a range that is too long to be checked entry by entry may contain a disputed value. */
+  #mayBeDisputed(range: KeyRange): boolean {
+    const { clockSkewDetector, members, store } = this.#replica()
+    const { dispute } = clockSkewDetector
+    if (dispute?.kind === 'outvoted') return this.#isAnyDisputed(this.#now().monoMs + dispute.offsetMs)
+    // In a tie, this node's clock may be the right one, so disputed values of other ranges should not stop the read.
+    let checked = 0
+    for (const { heartbeat } of members.values()) {
+      const contraryMs = this.#contraryTimeMs(heartbeat.origin)
+      if (contraryMs === undefined) continue
+      for (const { key } of store.lapsedAfter(contraryMs, heartbeat.origin)) {
+        checked++
+        if (checked > CHECKED_ENTRIES_MAX || inRange(shownKeyOf(key), range)) return true
+      }
+    }
+    return false
   }
 
   /** Whether this node refuses some reads, and a member with correct timestamps can serve them instead. */
@@ -81,7 +96,7 @@ export class DisputedReads {
   }
 
   /** The time of the majority. Without a majority, a value should live as long as the clock of its author says. */
-  #contraryTimeMs({ origin }: Entry): number | undefined {
+  #contraryTimeMs(origin: OriginId): number | undefined {
     const { clockSkewDetector, members, options } = this.#replica()
     const { dispute } = clockSkewDetector
     if (dispute?.kind === 'outvoted') return this.#now().monoMs + dispute.offsetMs
@@ -91,7 +106,8 @@ export class DisputedReads {
     return this.#ownMs - authorMs > options.maxClockSkewMs ? authorMs : undefined
   }
 
-  #isDisputed({ key, kind, expiresAt }: Entry, contraryMs: number | undefined): boolean {
+  #isDisputed({ key, kind, origin, expiresAt }: Entry): boolean {
+    const contraryMs = this.#contraryTimeMs(origin)
     if (contraryMs === undefined) return false
     // The tombstone of a merged value does not say whether the value has expired, or when.
     if (kind === 'tombstone') return this.#replica().values.families.has(key)

@@ -77,4 +77,29 @@ describe('a node that has believed a wrong clock', () => {
     await wrong.put('own', 1, { ttl: 1 })
     await eventually(async () => (await wrong.get('own')) === undefined)
   })
+
+  describe.each([0, 1_500])('beside its only peer, with %i other keys in the range', (others) => {
+    async function tiedNode(): Promise<HearsayNode> {
+      const [wrong, right] = await clusterBesideClock(HOUR_MS, 'b')
+      for (const prefix of ['flags/', 'sessions/'])
+        await right.batch(Array.from({ length: others }, (_, at) => ({ type: 'put', key: prefix + at, value: 1 })))
+      await right.put('sessions/ada', 'logged in', SESSION)
+      await expect(wrong.get('sessions/ada')).rejects.toMatchObject(REFUSED)
+      return wrong
+    }
+
+    it.each<[string, (node: HearsayNode) => unknown]>([
+      ['scan', (node) => node.scan('sessions/').toArray()],
+      ['count', (node) => node.count('sessions/')],
+      ['mirror', (node) => node.mirror('sessions/').ready],
+      ["client's keys", (node) => startClient(node.url, { discover: false }).keys('sessions/').toArray()],
+    ])('refuses a %s that would omit a session', async (_, read) => {
+      await expect(tiedNode().then(read)).rejects.toMatchObject(REFUSED)
+    })
+
+    it('scans a range without disputed values', async () => {
+      const wrong = await tiedNode()
+      expect(await wrong.keys('flags/').toArray()).toHaveLength(others)
+    })
+  })
 })
