@@ -9,6 +9,7 @@
  * | `ended/["ID","GENERATION"]` | the marker of a generation that `@fastify/session` has replaced |
  */
 
+import { skipping } from '../client/codecs/value-decoder.ts'
 import type { CallOptions } from '../client/calls/call-options.ts'
 import { withAckWait } from '../client/store/ack-wait.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
@@ -113,7 +114,7 @@ export class StoredSessions {
 
   async list(): Promise<Saved[]> {
     const [entries, ended] = await Promise.all([
-      this.#store.scan({ ...this.#deadline, prefix: LIVE }).toArray(),
+      this.#store.scan({ ...this.#deadline, ...skipping(), prefix: LIVE }).toArray(),
       this.#store.keys({ ...this.#deadline, prefix: ENDED }).toArray(),
     ])
     const stored = entries.filter(isSession)

@@ -1,7 +1,7 @@
 /**
- * Handles values that a reader's codec cannot decode, which any other program may have written. Only the value itself
- * is affected: a call for a single value fails with its key in the error, and a call for many values skips and reports
- * it.
+ * Handles values that a reader's codec cannot decode, which any other program may have written. A call fails with the
+ * key in its error, unless the program accepts an incomplete result by passing `onError`. A watch, mirror or
+ * subscription must outlive one bad value, so it always reports the value and continues.
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -10,8 +10,9 @@ import type { Codec } from './codec.ts'
 /** Options of the calls that return many values. */
 export interface DecodeOptions {
   /**
-   * The call skips a value that the codec cannot decode, and passes `ERR_INVALID_VALUE` with its key, field or channel
-   * to this function. If the function throws, the call fails with that error. Default: a warning on the console.
+   * Makes the call skip a value that it cannot read, and receives the error with the key, field or channel. If the
+   * function throws, the call fails with that error. Without it, a read fails at such a value, and a watch, mirror or
+   * subscription skips it with a warning on the console.
    */
   readonly onError?: ((error: HearsayError, key: string) => void) | undefined
 }
@@ -37,9 +38,14 @@ export function decodeValue<V>(codec: Codec<V>, stored: Uint8Array, key: string)
   }
 }
 
-/** Returns the function to which a call reports skipped values. */
+/** The options of a reader that skips values with a warning, unless the program has passed `onError`. */
+export function skipping(options?: DecodeOptions): DecodeOptions {
+  return { ...options, onError: options?.onError ?? warn }
+}
+
+/** Returns the function to which a call reports a value that it cannot read. By default it throws. */
 export function reporterOf(options: DecodeOptions | undefined): NonNullable<DecodeOptions['onError']> {
-  const onError = options?.onError ?? warn
+  const onError = options?.onError ?? fail
   if (typeof onError !== 'function') throw invalidArgument('onError must be a function')
   return onError
 }
@@ -60,6 +66,10 @@ export function lenientDecode<V>(codec: Codec<V>, prefix: string, options?: Deco
       return instead as T
     }
   }
+}
+
+function fail(error: HearsayError): never {
+  throw error
 }
 
 /** Warnings are limited, so that a server that scans on every request does not flood its log. */

@@ -14,7 +14,7 @@ import { type AsyncMethod, type CallTarget, traceMethods } from '../calls/call-t
 import { KeyPrefix } from '../calls/key-prefix.ts'
 import { type CallRules, type CallTable, checkOptions } from '../calls/option-rules.ts'
 import type { Codec } from '../codecs/codec.ts'
-import { type DecodeOptions, LEFT_OUT, reporterOf, undecodable } from '../codecs/value-decoder.ts'
+import { type DecodeOptions, LEFT_OUT, reporterOf, skipping, undecodable } from '../codecs/value-decoder.ts'
 import { toTtl } from './batch-operations.ts'
 import type { Followed, Parts } from './byte-store.ts'
 import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS } from './call-table.ts'
@@ -160,7 +160,7 @@ abstract class Collection<V> extends MergedValue {
   /** The elements are stored as hidden keys, whose common prefix is the key of the element with an empty name. */
   #followed(options: DecodeOptions): Followed<V> {
     const keys = new KeyPrefix(elementKeyOf(this.key, this.elementOf('')))
-    const decodeOrReport = this.lenient(options)
+    const decodeOrReport = this.lenient(skipping(options))
     const decode = (entry: LiveEntry): V | typeof LEFT_OUT =>
       decodeOrReport(keys.shorten(entry.key), isSum(entry) ? numberOf(entry.value) : entry.value)
     return { range: prefixRange(keys.prefix), keys, decode }
