@@ -6,6 +6,7 @@
 import { HearsayError } from '../core/errors.ts'
 import { type Entry, entrySize, isExpired, removalEvent, shownEntry } from '../core/model/entry.ts'
 import { shownKeyOf } from '../core/model/hidden-key.ts'
+import type { KeyRange } from '../core/model/key-range.ts'
 import type { Now } from '../core/protocol/step.ts'
 import type { Replica } from '../core/replica.ts'
 import type { OpenSnapshot } from '../core/store/scan-snapshots.ts'
@@ -20,6 +21,7 @@ interface SnapshotPorts {
 }
 
 export class KeySnapshot implements OpenSnapshot {
+  readonly range: KeyRange = {}
   bytesKept = 0
   askedMs: number
   readonly #ports: SnapshotPorts

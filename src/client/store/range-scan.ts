@@ -62,6 +62,7 @@ export function scanRange<T>(source: ScanSource<T>): Scan<T> {
 async function* iterate<T>(source: ScanSource<T>, reading: Reading<T>): DisposableIterator<T> {
   let left = source.limit
   let isBegun = false
+  let mayRestart = true
   let pages = source.open()
   const endTrace = source.trace?.()
   // A separate function, so that the suspended generator does not retain the entries, which pin a frame, or chunks of an
@@ -71,11 +72,15 @@ async function* iterate<T>(source: ScanSource<T>, reading: Reading<T>): Disposab
     const page = isBegun ? pages.next(size) : source.firstPage(pages, size)
     const { entries, more } = await page.catch((error: unknown) => {
       // If the caller has seen nothing from the lost snapshot, the scan can simply start with a new one.
-      if (isBegun || !(error instanceof HearsayError) || error.code !== 'ERR_VIEW_LOST') throw error
+      const isViewLost = error instanceof HearsayError && error.code === 'ERR_VIEW_LOST'
+      if (!isViewLost || !mayRestart) throw error
+      mayRestart = false
+      pages.close()
       pages = source.open()
       return source.firstPage(pages, size)
     })
     isBegun = true
+    if (entries.length > 0) mayRestart = false
     const nextSize = Math.min(left - entries.length, sizeMax)
     if (reading.wantsAll && more && nextSize > 0) pages.prefetch?.(nextSize)
     const shown = entries.map((entry) => (entry.kind === 'live' ? source.show(entry) : undefined))
