@@ -9,8 +9,8 @@
  * | `ended/["ID","GENERATION"]` | the marker of a generation that `@fastify/session` has replaced |
  */
 
-import { skipping } from '../client/codecs/value-decoder.ts'
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { skipping } from '../client/codecs/value-decoder.ts'
 import { withAckWait } from '../client/store/ack-wait.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'

@@ -12,11 +12,6 @@ export async function mergedTypeAt(admin: Pick<Admin, 'mergedTypes'>, key: strin
   return (await admin.mergedTypes({ gte: key, lte: key }).next()).value?.[1]
 }
 
-/** Whether these bytes are the placeholder that a node returns for a merged value with more than 1 MiB of JSON. */
-export function isLong(shown: Uint8Array): boolean {
-  return shown.length === 4 && textOf(shown) === 'null'
-}
-
 /** Whether a put of this value changes the type of a merged value. A whole number sets a counter, as `counter.set` does. */
 export function changesType(type: MergedType | undefined, value: Uint8Array): type is MergedType {
   if (type !== 'counter') return type !== undefined

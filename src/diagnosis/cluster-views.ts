@@ -3,6 +3,7 @@
  * partition requires both views. Connections stay open as long as requests keep coming.
  */
 
+import { withPlaceholders } from '../client/calls/placeholders.ts'
 import type { Client, Connect } from '../client/client.ts'
 import { partsOf } from '../client/client-parts.ts'
 import { bytes } from '../client/codecs/codec.ts'
@@ -71,7 +72,7 @@ export class ClusterViews {
       async (client, { name, url }) => {
         const [inspection, entry] = await Promise.all([
           inspectNode(url, client.admin),
-          key === undefined ? undefined : client.getEntry(key),
+          key === undefined ? undefined : client.getEntry(key, withPlaceholders()),
         ])
         const { name: found } = inspection.status
         if (found === name) return { name, url, inspection, entry }

@@ -51,8 +51,9 @@ export function wrongMethod({ method, path }: HttpRequest, allow: string, hint =
 
 export const NO_BODY = { status: 204, contentType: 'application/octet-stream', body: '' } as const
 
-export function errorLine({ code, message, retryable, maybeApplied, acks }: HearsayError): string {
-  return `${JSON.stringify({ error: { code, message, retryable, maybeApplied, acks } })}\n`
+/** `key` is for an error that concerns only one key of a stream. */
+export function errorLine({ code, message, retryable, maybeApplied, acks }: HearsayError, key?: string): string {
+  return `${JSON.stringify({ error: { code, message, retryable, maybeApplied, acks, key } })}\n`
 }
 
 /** `status` overrides the default for the error code. Anything other than a `HearsayError` is rethrown. */

@@ -6,6 +6,7 @@
 
 import { AGREED_READ, mayRead, mayWrite, notAllowed } from '../access/rights.ts'
 import type { RewritePacer } from '../budget/rewrite-pacer.ts'
+import { withPlaceholders } from '../client/calls/placeholders.ts'
 import { toMs } from '../client/calls/time-span.ts'
 import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
@@ -13,6 +14,7 @@ import type { DeleteOptions, Store, StoreEntry, Written } from '../client/store/
 import { HearsayError, invalidArgument, invariant } from '../core/errors.ts'
 import type { Version } from '../core/model/entry.ts'
 import { parseJson } from '../core/model/json-text.ts'
+import { oversizedError, PLACEHOLDER } from '../core/model/oversized-value.ts'
 import type { Ack } from '../core/model/write-request.ts'
 import type { Timers } from '../core/ports.ts'
 import type { MergedType } from '../core/values/reading.ts'
@@ -62,7 +64,7 @@ export async function answerKey(
       if (!mayRead(client.rights, key)) throw notAllowed('reading this key')
       const agree = isSwitchedOn(query, 'agree')
       if (agree && !mayWrite(client.rights, key)) throw notAllowed(AGREED_READ)
-      return valueAnswer(await store.getEntry(key, { agree }), headers)
+      return valueAnswer(await store.getEntry(key, withPlaceholders({ agree })), headers)
     }
     case 'PUT': {
       checkQuery(query, part === undefined ? ['ttl', 'ack', 'agree', 'field', 'member'] : [part])
@@ -152,7 +154,7 @@ async function changeElement(
   const [name = ''] = query.values()
   const hasScore = body === undefined ? currentType === 'ranking' : body.length > 0
   const type = query.has('field') ? 'map' : hasScore ? 'ranking' : 'set'
-  if (currentType !== type && (await store.getEntry(key)) !== undefined)
+  if (currentType !== type && (await store.getEntry(key, withPlaceholders())) !== undefined)
     return conflict(`${key} holds a ${currentType ?? 'plain value'}, not a ${type}`)
   if (body === undefined) await store[type](key).delete(name)
   else if (type === 'map') await store.map(key).set(name, body)
@@ -186,6 +188,8 @@ function valueAnswer(entry: StoreEntry<Uint8Array> | undefined, conditions: Cond
   const { value, version, expiresAt } = entry
   const failed = failedCondition(conditions, version)
   if (failed === 'if-match') throw versionChanged()
+  // The whole value could need more memory than the node has for all its clients.
+  if (value === PLACEHOLDER) throw oversizedError(entry.key)
   const expiry = expiresAt === undefined ? undefined : { 'hearsay-expires': new Date(expiresAt).toISOString() }
   const headers = { ...SAFE_HEADERS, etag: etagOf(version), ...expiry }
   // Without a charset, clients that read the body as text would guess its encoding.
@@ -216,7 +220,7 @@ async function writeConditionally(
     throw new HearsayError('ERR_USAGE', 'If-Match and If-None-Match take ETags with their quotes, or *')
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     // Keep only the version. The whole entry would retain a copy of the previous value while the write waits.
-    const version = await store.getEntry(key, { agree: attempt > 0 }).then((entry) => entry?.version)
+    const version = await store.getEntry(key, withPlaceholders({ agree: attempt > 0 })).then((entry) => entry?.version)
     if (failedCondition(headers, version) !== undefined) {
       if (agree && attempt === 0) continue
       throw versionChanged()

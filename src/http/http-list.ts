@@ -9,6 +9,7 @@ import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Entry } from '../core/model/entry.ts'
 import { prefixRange } from '../core/model/key-range.ts'
+import { isOversized, oversizedError } from '../core/model/oversized-value.ts'
 import type { Timers } from '../core/ports.ts'
 import type { GuardedReads, HostReads, Scan } from '../host/host-api.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
@@ -44,6 +45,7 @@ export function answerList(
   let failure: HearsayError | undefined
 
   const readPage = (): string => {
+    let lines = ''
     try {
       // The token of the client may have expired since the last page.
       checkRights()
@@ -51,12 +53,13 @@ export function answerList(
       scan ??= checked.scan(range, { reverse: false, tombstones: false })
       const { entries, more } = scan.next({ limit: Math.min(left, PAGE_ENTRIES), bytesMax: PAGE_BYTES })
       left = more ? left - entries.length : 0
-      return entries.map((entry) => lineOf(entry, checked)).join('')
+      for (const entry of entries) lines += lineOf(entry, checked)
+      return lines
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
       // The status has already been sent, so the last line gives the error, and then the response is aborted.
       failure = error
-      return errorLine(error)
+      return lines + errorLine(error)
     }
   }
   const awaitPage = (deliver: (result: IteratorResult<string>) => void): void => {
@@ -98,7 +101,9 @@ function toLimit(typed: string | null): number {
   throw new HearsayError('ERR_USAGE', `limit must be a positive integer, not ${JSON.stringify(typed)}`)
 }
 
-function lineOf({ key, value, time, origin, expiresAt }: Entry, reads: HostReads): string {
+function lineOf(entry: Entry, reads: HostReads): string {
+  const { key, value, time, origin, expiresAt } = entry
+  if (isOversized(entry)) throw oversizedError(key)
   if (value === undefined) return ''
   const type = reads.mergedType(key)
   const shown = { key, value, version: { time, origin }, ...(expiresAt !== undefined && { expiresAt }) }

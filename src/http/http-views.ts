@@ -7,6 +7,7 @@ import { SMALL_BYTES } from '../budget/budget-size.ts'
 import { toConflicts, toWithinMs } from '../client/admin.ts'
 import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import { prefixRange } from '../core/model/key-range.ts'
+import { PLACEHOLDER } from '../core/model/oversized-value.ts'
 import type { Timers } from '../core/ports.ts'
 import type { ClusterViews } from '../diagnosis/cluster-views.ts'
 import { diagnose } from '../diagnosis/diagnosis.ts'
@@ -134,11 +135,15 @@ async function nodesJson(views: Views, key: string | undefined): Promise<string>
     const head = JSON.stringify({ name, url, roundTripMs, aheadMs, status, members })
     if (key === undefined) return head
     const { entry } = view
-    const shown = entry === undefined ? 'null' : entryLine(entry, valueMember(entry.value, jsonLine(entry.value)))
+    const shown = entry === undefined ? 'null' : entryLine(entry, valueUnlessOversized(entry.value))
     return `${head.slice(0, -1)},"entry":${shown}}`
   })
   const findings = diagnose(all.flatMap((view) => ('error' in view ? [] : [view.inspection])))
   return `{"nodes":[${nodes.join(',')}],"findings":${JSON.stringify(findings)}}`
+}
+
+function valueUnlessOversized(value: Uint8Array): string | undefined {
+  return value === PLACEHOLDER ? undefined : valueMember(value, jsonLine(value))
 }
 
 /** The events of all nodes, and their recent metric samples. */

@@ -8,10 +8,12 @@
  */
 
 import { mayReadRange, notAllowed } from '../access/rights.ts'
+import { withPlaceholders } from '../client/calls/placeholders.ts'
 import { eventLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import type { Store, Watch, WatchEvent } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
 import { prefixRange } from '../core/model/key-range.ts'
+import { oversizedError, PLACEHOLDER } from '../core/model/oversized-value.ts'
 import type { Timers } from '../core/ports.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { type CursorReads, eventIds, readableResumePoint, resumePointOf } from './event-ids.ts'
@@ -52,11 +54,13 @@ export async function answerWatch(
   const from = id === null ? undefined : await resumePointOf(id, reads, timers)
   // Check only now, because the token may have been revoked during that wait.
   if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('watching all keys with this prefix')
-  const watch = store.watch({
-    prefix,
-    changesOnly,
-    ...(from !== undefined && { from: lastId === null ? from : readableResumePoint(from) }),
-  })
+  const watch = store.watch(
+    withPlaceholders({
+      prefix,
+      changesOnly,
+      ...(from !== undefined && { from: lastId === null ? from : readableResumePoint(from) }),
+    }),
+  )
   const closed = (): void => void watch.return()
   client.follow(closed)
   const padding = query.has(PADDING) ? `:${' '.repeat(PADDING_CHARS)}\n` : ''
@@ -98,6 +102,8 @@ async function* events(
 }
 
 function eventText(event: WatchEvent<Uint8Array>, id: string): string {
+  if (event.type === 'put' && event.value === PLACEHOLDER)
+    return `id: ${id}\nevent: error\ndata: ${errorLine(oversizedError(event.key), event.key)}\n`
   const line = eventLine(event, (value) => valueMember(value, jsonLine(value)))
   return `id: ${id}\nevent: ${event.type}\ndata: ${line}\n\n`
 }

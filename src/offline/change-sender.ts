@@ -8,6 +8,7 @@ import { toPromise } from '../client/calls/call-promise.ts'
 import type { ErrorCode, HearsayError } from '../core/errors.ts'
 import { type Entry, liveEntry, tombstone, type Version } from '../core/model/entry.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
+import { isOversized, oversizedError } from '../core/model/oversized-value.ts'
 import type { PlainChange, Written } from '../core/model/write-request.ts'
 import { TTL_MS_MAX } from '../wire/encoding/limits.ts'
 import { type StoredAttempt, storeAttempt } from './attempt.ts'
@@ -176,7 +177,7 @@ export class ChangeSender {
     const { entries, store, time, conflicts } = this.#node.device
     const { base, value } = change
     const verdictOn = (entry: Entry | undefined, hasBase: boolean, isStable: boolean): ReturnType<typeof judge> => {
-      const isSame = isNewer(entry, base) && conflicts.isSame(value, entry?.value)
+      const isSame = isNewer(entry, base) && !isOversized(entry) && conflicts.isSame(value, entry?.value)
       return judge(change, { entry, hasBase, isSame, madeMs: time.whenMade(change), isStable, nowMs: time.nowMs })
     }
     if (!this.#outdated.has(key) && verdictOn(entries.get(key), true, true) === 'send')
@@ -210,6 +211,12 @@ export class ChangeSender {
   /** Resolves a conflict with a value or delete that the user had not seen. Returns the change to send, if any. */
   #decide(key: string, change: Change, theirs: Entry | undefined): Change | undefined {
     const { store, time, conflicts, clock } = this.#node.device
+    // Neither `merge` nor the later write may replace a value that the device cannot read.
+    if (isOversized(theirs)) {
+      const { code, message } = oversizedError(key)
+      store.addNote({ ...conflictOf(key, change, undefined, 'theirs'), error: { code, message } })
+      return undefined
+    }
     const about = conflictOf(key, change, theirs?.value, 'theirs')
     const value = conflicts.merge(about)
     // The rule `laterWins`: compare when the change was made, not when it arrives. Another client's delete always wins.
@@ -280,7 +287,8 @@ export class ChangeSender {
       faults.send = error
       return 'stuck'
     }
-    store.addNote({ ...conflictOf(key, change, entries.get(key)?.value, 'theirs'), error: { code, message } })
+    const theirs = isOversized(entries.get(key)) ? undefined : entries.get(key)?.value
+    store.addNote({ ...conflictOf(key, change, theirs, 'theirs'), error: { code, message } })
     store.settle(key, change, undefined)
     return 'moved'
   }

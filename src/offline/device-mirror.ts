@@ -22,6 +22,7 @@ import { toCondition } from '../client/store/consistency-options.ts'
 import { MIRROR_BYTES_MAX } from '../client/store/live-mirror.ts'
 import type { PutOptions } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { isOversized, oversizedError } from '../core/model/oversized-value.ts'
 import { drawId } from '../core/model/rng.ts'
 import { meetsCondition } from '../core/model/write-request.ts'
 import { storeAttempt } from './attempt.ts'
@@ -81,7 +82,13 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     const timers = timersUntil(ended.signal, given.timers)
     const prefix = new KeyPrefix().below(options.prefix ?? '')
     const decode = lenientDecode(codec, prefix.prefix, { onError: (error) => conflicts.report(error) })
-    super((stored, key) => decode(stored, prefix.prefix + key) as V | undefined, clock, timers)
+    const decodeShown = (stored: Uint8Array, full: string): V | undefined => {
+      const entry = this.#device.entries.get(full)
+      if (stored !== entry?.value || !isOversized(entry)) return decode(stored, full) as V | undefined
+      conflicts.report(oversizedError(full))
+      return undefined
+    }
+    super((stored, key) => decodeShown(stored, prefix.prefix + key), clock, timers)
     this.#ended = ended
     this.#journal = ports.journal
     const author = drawId(given.rng)

@@ -15,6 +15,7 @@ import {
   tombstone,
   type Version,
 } from '../core/model/entry.ts'
+import { isOversized } from '../core/model/oversized-value.ts'
 import { OLD_RUNS, type Progress, type WatchCursor } from '../core/state/watch-cursors.ts'
 import { decodeNodeFrame } from '../wire/client/codec.ts'
 import { sizeOf, toFrames } from './entry-frames.ts'
@@ -324,6 +325,7 @@ export class NodeEntries {
  */
 function withBytesOf(held: Entry, entry: Entry): Entry {
   if (held.kind !== 'live' || entry.kind !== 'live' || compareBytes(held.value, entry.value) !== 0) return entry
+  if (isOversized(held) !== isOversized(entry)) return entry
   const { key, time, origin, prior, expiresAt } = entry
   return liveEntry(key, time, origin, held.value, prior, expiresAt)
 }

@@ -19,7 +19,8 @@ it('lists the members whose bytes lie between any two bounds', async () => {
   const someBytes = fc.array(fc.constantFrom(0x61, 0x62, 0x80, 0x9f, 0xa9, 0xc3, 0xef, 0xf0, 0xff), { maxLength: 3 })
   await fc.assert(
     fc.asyncProperty(someBytes, someBytes, async (low, high) => {
-      const isInside = (name: Buffer): boolean => name.compare(Buffer.of(...low)) >= 0 && name.compare(Buffer.of(...high)) < 0
+      const isInside = (name: Buffer): boolean =>
+        name.compare(Buffer.of(...low)) >= 0 && name.compare(Buffer.of(...high)) < 0
       const listed = await client.zrangebylex('names', Buffer.of(0x5b, ...low), Buffer.of(0x28, ...high))
       expect(listed).toEqual(NAMES.filter((name) => isInside(Buffer.from(name))))
     }),

@@ -365,6 +365,14 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     expect(() => kv.scan({ onError: 1 as never })).toThrow(failsWith('ERR_INVALID_ARGUMENT'))
   })
 
+  it('fails in getMany, scan and entries at an undecodable value, unless it may skip it', async () => {
+    await using kv = await open(wideCodec)
+    await Promise.all([kv.put('a', 'text'), kv.put('b', 'broken'), kv.map('cart').set('milk', 'broken')])
+    await expect(kv.getMany(['a', 'b'])).rejects.toMatchObject({ code: 'ERR_INVALID_VALUE' })
+    await expect(kv.scan({ lte: 'b' }).toArray()).rejects.toMatchObject({ code: 'ERR_INVALID_VALUE' })
+    await expect(kv.map('cart').entries()).rejects.toMatchObject({ code: 'ERR_INVALID_VALUE' })
+  })
+
   it('keeps watches, mirrors and subscriptions running after an undecodable value', async () => {
     await using kv = await open(wideCodec)
     await kv.put('a', 'text')

@@ -11,13 +11,13 @@
 
 import type { Client } from '../../client/client.ts'
 import { textOf } from '../../client/codecs/codec.ts'
-import { mergedTypeAt } from '../../client/merged-type.ts'
 import { type Elements, readElements, type ValueRead } from '../../client/store/elements.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
+import { scoreOf } from '../../core/values/counter.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
 import { isBeyondLimit } from '../../core/values/sums.ts'
-import { fieldJson } from '../../core/values/value-json.ts'
+import { elementJson, enclosed } from '../../core/values/value-json.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
 import { EXACT_FIELD, exactCopy } from './exact-bytes.ts'
 import { splitJson } from './json-splitter.ts'
@@ -45,16 +45,6 @@ export async function mergedMember(
   return read.type === 'map' ? mapMember(elements, codec) : `"value":${shownJson(read.type, elements)}`
 }
 
-/**
- * Reads the JSON of a merged value that is too long for `get`. Resolves with `undefined` if the key has no merged
- * value.
- */
-export async function longValue(client: Client<Uint8Array>, key: string): Promise<Uint8Array | undefined> {
-  const type = await mergedTypeAt(client.admin, key)
-  const elements = type && (await elementsAt(client, { key, type }))
-  return type && elements?.size ? Buffer.from(shownJson(type, elements)) : undefined
-}
-
 async function elementsAt(client: Client<Uint8Array>, read: ValueRead): Promise<Elements> {
   return readElements(client, read).catch((error: unknown) => {
     if (error instanceof HearsayError && error.code === 'ERR_INVALID_ARGUMENT') return new Map()
@@ -62,25 +52,13 @@ async function elementsAt(client: Client<Uint8Array>, read: ValueRead): Promise<
   })
 }
 
-/** The JSON that nodes show for a shorter value, but with infinite scores as text. */
+/** The JSON that nodes show for the value. */
 function shownJson(type: MergedType, elements: Elements): string {
-  const all = Array.from(elements, ([element, content]) => [element.slice(1), content] as const)
-  switch (type) {
-    case 'counter':
-      return String(elements.get(''))
-    case 'map':
-      return `{${all.map(([name, content]) => `${JSON.stringify(name)}:${fieldJson(content)}`).join()}}`
-    case 'set':
-      return JSON.stringify(all.map(([member]) => member))
-    case 'ranking':
-      return JSON.stringify(all.map(([member, content]) => [member, scoreOf(content)]))
-  }
-}
-
-/** JSON has no infinite numbers. */
-function scoreOf(content: Content): number | string {
-  const text = bytesOf(content).toString()
-  return Number.isFinite(Number(text)) ? Number(text) : text
+  if (type === 'counter') return String(elements.get(''))
+  const texts = Array.from(elements, ([element, content]) =>
+    elementJson(type, [element.slice(1), type === 'ranking' ? scoreOf(content) : content]),
+  )
+  return enclosed(type, texts.join())
 }
 
 function bytesOf(content: Content): Buffer {

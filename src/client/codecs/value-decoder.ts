@@ -5,6 +5,9 @@
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
+import type { LiveEntry } from '../../core/model/entry.ts'
+import { isOversized, oversizedError, PLACEHOLDER } from '../../core/model/oversized-value.ts'
+import { wantsPlaceholders } from '../calls/placeholders.ts'
 import type { Codec } from './codec.ts'
 
 /** Options of the calls that return many values. */
@@ -65,6 +68,19 @@ export function lenientDecode<V>(codec: Codec<V>, prefix: string, options?: Deco
       report(undecodable(error as HearsayError, key), key.slice(prefix.length))
       return instead as T
     }
+  }
+}
+
+/** Like `LenientDecode`, but also reports a map, set or ranking that is too large for an entry. */
+export type EntryDecode<V> = <T = undefined>(entry: LiveEntry, instead?: T) => V | T
+
+export function entryDecode<V>(codec: Codec<V>, prefix: string, options?: DecodeOptions): EntryDecode<V> {
+  const decode = lenientDecode(codec, prefix, options)
+  return <T>(entry: LiveEntry, instead?: T) => {
+    if (!isOversized(entry)) return decode(entry.value, entry.key, instead)
+    if (wantsPlaceholders(options)) return PLACEHOLDER as V
+    reporterOf(options)(oversizedError(entry.key), entry.key.slice(prefix.length))
+    return instead as T
   }
 }
 

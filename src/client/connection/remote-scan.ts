@@ -10,6 +10,7 @@ import type { ByteScanOptions, PageReader } from '../store/byte-store.ts'
 import { type CallsOptions, NEW_SNAPSHOT, type PendingCalls } from './pending-calls.ts'
 import type { ReconnectingLink } from './reconnecting-link.ts'
 import type { RequestBatcher } from './request-batcher.ts'
+import { marked, mayBeUnmarked } from './unmarked-placeholders.ts'
 import type { WaitingScans } from './waiting-scans.ts'
 
 type Page = Awaited<ReturnType<PageReader['next']>>
@@ -62,7 +63,11 @@ export class RemoteScan implements PageReader {
       this.#hasTurn = true
       calls.unfinishedReads.continued(this)
     }
-    return page
+    return page.entries.some((entry) => mayBeUnmarked(this.#parts, entry)) ? this.#marked(page) : page
+  }
+
+  async #marked({ entries, more }: Page): Promise<Page> {
+    return { entries: await Promise.all(entries.map((entry) => marked(this.#parts, entry, this.#options))), more }
   }
 
   prefetch(limit: number): void {
@@ -128,6 +133,14 @@ export class RemoteScan implements PageReader {
   #bodyOf(limit: number) {
     const { reverse, wantValues, wantTypes } = this.#options
     const kind = wantTypes ? 'typedScan' : 'scan'
-    return { kind, range: this.#rest, reverse, limit, wantValues, wantTombstones: false, snapshot: this.#snapshot } as const
+    return {
+      kind,
+      range: this.#rest,
+      reverse,
+      limit,
+      wantValues,
+      wantTombstones: false,
+      snapshot: this.#snapshot,
+    } as const
   }
 }

@@ -18,6 +18,7 @@ import { type DecodeOptions, LEFT_OUT, reporterOf, skipping, undecodable } from 
 import { toTtl } from './batch-operations.ts'
 import type { Followed, Parts } from './byte-store.ts'
 import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS } from './call-table.ts'
+import { ALL_ELEMENTS, elementPages, PAGE_ELEMENTS, type PageHooks, readPages, readPagesNow } from './element-pages.ts'
 import type {
   AddOptions,
   ElementMirrorOptions,
@@ -48,10 +49,6 @@ export interface ValuesPort {
   watch<V>(rules: CallRules, key: string, followed: Followed<V>, options: ElementWatchOptions): Watch<V>
   mirror<V>(rules: CallRules, key: string, followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
 }
-
-/** The number of elements per request. A value up to this size is read atomically. */
-const PAGE_ELEMENTS = 10_000
-const ALL: PartsQuery = { limit: Number.POSITIVE_INFINITY }
 
 const text = new TextEncoder()
 const NO_BYTES = new Uint8Array(0)
@@ -187,41 +184,23 @@ abstract class Collection<V> extends MergedValue {
     return parts.size ?? size
   }
 
+  /** Reads all elements, in the order of their names. */
   protected async elements(
     rules: CallRules,
     options: ReadOptions | undefined,
-    query: PartsQuery = ALL,
+    prune?: PageHooks['prune'],
   ): Promise<Parts['elements']> {
-    const pages = this.#pages(query)
-    for (
-      let step = pages.next();
-      ;
-      step = pages.next(await this.port.parts(rules, this.key, step.value as PartsQuery, options))
-    )
-      if (step.done) return step.value
+    const pages = elementPages(ALL_ELEMENTS, { check: (page) => this.elementsIn(page), prune })
+    return (await readPages(pages, (query) => this.port.parts(rules, this.key, query, options))).elements
   }
 
-  protected elementsNow(rules: CallRules, options: object | undefined, query: PartsQuery = ALL): Parts['elements'] {
-    const pages = this.#pages(query)
-    for (
-      let step = pages.next();
-      ;
-      step = pages.next(this.port.partsNow(rules, this.key, step.value as PartsQuery, options))
-    )
-      if (step.done) return step.value
-  }
-
-  /** Yields the query for each page and receives its result. Returns the elements of all pages. */
-  *#pages({ scores, limit }: PartsQuery): Generator<PartsQuery, Parts['elements'], Parts> {
-    const all = new Map<string, Content>()
-    for (let next: Partial<PartsQuery> = { scores }; ;) {
-      const parts = yield { ...next, limit: Math.min(PAGE_ELEMENTS, limit - all.size) }
-      for (const [after, content] of this.elementsIn(parts)) {
-        all.set(after, content)
-        next = { after, scores: scores && [numberOf(content), scores[1]] }
-      }
-      if (!parts.more || all.size >= limit) return all
-    }
+  protected elementsNow(
+    rules: CallRules,
+    options: object | undefined,
+    all: PartsQuery = ALL_ELEMENTS,
+  ): Parts['elements'] {
+    const pages = elementPages(all, { check: (page) => this.elementsIn(page) })
+    return readPagesNow(pages, (query) => this.port.partsNow(rules, this.key, query, options)).elements
   }
 
   /** Writes the elements, or removes them if there is no `value`. Returns whether any of them existed. */
@@ -374,7 +353,19 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
 
   async top(options: TopOptions = {}): Promise<[member: string, score: number][]> {
     const checked = asObject(RANKING_CALLS.top, options)
-    return topOf(await this.elements(RANKING_CALLS.top, checked, queryOf(options)), options)
+    const { scores, limit } = queryOf(options)
+    const page = await this.port.parts(
+      RANKING_CALLS.top,
+      this.key,
+      { scores, limit: Math.min(limit, PAGE_ELEMENTS) },
+      checked,
+    )
+    const first = this.elementsIn(page)
+    if (!page.more || first.size >= limit) return topOf(first, options)
+    // Between two pages by score, a member could move into the part that has been read. Its name cannot move.
+    const { min, max, reverse } = options
+    const prune: PageHooks['prune'] = (members) => new Map(topOf(members, { min, max, reverse, limit }))
+    return topOf(await this.elements(RANKING_CALLS.top, checked, prune), options)
   }
 
   topSync(options: TopOptions = {}): [member: string, score: number][] {
@@ -410,10 +401,15 @@ function asObject<O extends object>(rules: CallRules, options: O | undefined): O
 }
 
 function queryOf(options: TopOptions): PartsQuery {
-  const { limit = ALL.limit, min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY, reverse } = options
+  const {
+    limit = ALL_ELEMENTS.limit,
+    min = Number.NEGATIVE_INFINITY,
+    max = Number.POSITIVE_INFINITY,
+    reverse,
+  } = options
   // Unusual limits and bounds, such as negative limits, are left to the `slice` and the comparisons in `topOf`.
   return min <= max
-    ? { limit: limit >= 0 ? Math.floor(limit) : ALL.limit, scores: reverse ? [min, max] : [max, min] }
+    ? { limit: limit >= 0 ? Math.floor(limit) : ALL_ELEMENTS.limit, scores: reverse ? [min, max] : [max, min] }
     : { limit: 0 }
 }
 

@@ -9,6 +9,7 @@
 
 import { type ErrorCode, HearsayError } from '../../core/errors.ts'
 import { type Entry, isSameWrite, type Version, valueVersionOf } from '../../core/model/entry.ts'
+import { isOversized, oversizedError } from '../../core/model/oversized-value.ts'
 import type { Put } from '../../core/model/write-request.ts'
 import type { Timers } from '../../core/ports.ts'
 import type { CallOptions } from '../calls/call-options.ts'
@@ -281,6 +282,8 @@ export class UpdateRound {
 }
 
 function baseOf(entry: Entry | undefined, confirmedFor: ReadonlySet<Update>): Base {
+  // The result of the function would replace all elements of the value.
+  if (entry !== undefined && isOversized(entry)) throw oversizedError(entry.key)
   // The function of an update may take long, and a view would keep a chunk of an embedded store alive.
   const value = entry?.value?.slice()
   return { value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null, confirmedFor }

@@ -61,7 +61,7 @@ export function readParts(value: Value, { element, after, scores, limit }: Parts
   const finite = fitting.map(
     ([name, one]) => [name, typeof one === 'number' && !Number.isFinite(one) ? bytesOf(one) : one] as const,
   )
-  return { ...head, elements: new Map(scores ? finite : fitting), more }
+  return { ...head, elements: new Map(type === 'ranking' ? finite : fitting), more }
 }
 
 /** Returns `undefined` if the key has a plain value or no value. */

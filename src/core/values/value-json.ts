@@ -5,11 +5,12 @@
 
 import type { CollectionType } from '../model/hidden-key.ts'
 import { parseJson } from '../model/json-text.ts'
+import { PLACEHOLDER } from '../model/oversized-value.ts'
 import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 import type { Collection, Element } from './collection.ts'
 import type { Content } from './counter.ts'
 
-/** A longer value is rendered as `null`. Its elements can still be read individually. */
+/** A longer value is replaced by the `PLACEHOLDER`. */
 const JSON_CHARS_MAX: number = 1024 * 1024
 /** The shortest element has two quotes, a comma, and nearly always at least one character. */
 const ELEMENT_CHARS_MIN = 4
@@ -23,19 +24,26 @@ export function bytesOf(content: Content): Uint8Array {
 /** `collection` is `undefined` if the value has disappeared since the reader obtained its entry. */
 export function jsonOf(type: CollectionType, collection: Collection | undefined): Uint8Array {
   const size = collection?.type === type ? collection.size : 0
-  const toJson = ([name, content]: Element): string =>
-    type === 'map'
-      ? `${JSON.stringify(name)}:${fieldJson(content)}`
-      : JSON.stringify(type === 'set' ? name : [name, content])
   let text = ''
   for (let rank = 0; ; rank += PAGE_ELEMENTS) {
     // The final text is one character longer: it loses the leading comma and gains two brackets.
-    if (text.length + 1 + ELEMENT_CHARS_MIN * Math.max(0, size - rank) > JSON_CHARS_MAX) return keyBytesOf('null')
-    if (collection === undefined || rank >= size)
-      return keyBytesOf(type === 'map' ? `{${text.slice(1)}}` : `[${text.slice(1)}]`)
+    if (text.length + 1 + ELEMENT_CHARS_MIN * Math.max(0, size - rank) > JSON_CHARS_MAX) return PLACEHOLDER
+    if (collection === undefined || rank >= size) return keyBytesOf(enclosed(type, text.slice(1)))
     const page = type === 'ranking' ? collection.byScore(rank, PAGE_ELEMENTS) : collection.byName(rank, PAGE_ELEMENTS)
-    for (const element of page) if (text.length <= JSON_CHARS_MAX) text += `,${toJson(element)}`
+    for (const element of page) if (text.length <= JSON_CHARS_MAX) text += `,${elementJson(type, element)}`
   }
+}
+
+/** The content of a ranking's member must be its score. JSON has no infinite numbers, so they become text. */
+export function elementJson(type: CollectionType, [name, content]: Element): string {
+  if (type === 'map') return `${JSON.stringify(name)}:${fieldJson(content)}`
+  if (type === 'set') return JSON.stringify(name)
+  return JSON.stringify([name, Number.isFinite(content) ? content : String(content)])
+}
+
+/** Makes the JSON of a value from that of its elements, which are separated by commas. */
+export function enclosed(type: CollectionType, elements: string): string {
+  return type === 'map' ? `{${elements}}` : `[${elements}]`
 }
 
 const JSON_START = /^(?:[\s{["\d-]|(?:true|false|null)\s*$)/

@@ -19,6 +19,7 @@ import {
 import * as keys from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { inRange, type KeyRange, prefixRange } from '../model/key-range.ts'
+import { PLACEHOLDER, PRIOR_OF_PLACEHOLDERS } from '../model/oversized-value.ts'
 import { type ElementChange, elementEntryOf } from '../model/watch-event.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
@@ -33,13 +34,14 @@ import { bytesOf, jsonOf } from './value-json.ts'
 
 type Visit = (entry: Entry) => boolean
 
+const NO_BYTES = new Uint8Array(0)
+
 /** A map, set or ranking as an entry. Its JSON is built lazily and may be built again, so read `value` before the next write. */
 export class CollectionEntry implements LiveEntry {
   readonly kind = 'live'
   readonly key: string
   readonly time: number
   readonly origin: string
-  readonly prior = 0
   readonly expiresAt: number | undefined
   readonly renews = undefined
   /** The number of its elements. */
@@ -62,6 +64,11 @@ export class CollectionEntry implements LiveEntry {
     return this.#cache.get(this, this.#makeJson)
   }
 
+  /** Builds the JSON, as `value` does. */
+  get prior(): number {
+    return this.value === PLACEHOLDER ? PRIOR_OF_PLACEHOLDERS : 0
+  }
+
   get measuredBytes(): number {
     this.#measuredBytes ??= entrySize(this)
     return this.#measuredBytes
@@ -75,10 +82,10 @@ export function measuredSize(entry: Entry): number {
 
 /** Returns an entry that later writes do not affect. Its value is empty unless `wantValue` is set. */
 export function withValue(entry: Entry, wantValue = true): Entry {
-  if (!wantValue) return withoutValue(entry)
-  return entry instanceof CollectionEntry
-    ? liveEntry(entry.key, entry.time, entry.origin, entry.value, 0, entry.expiresAt)
-    : entry
+  if (!(entry instanceof CollectionEntry)) return wantValue ? entry : withoutValue(entry)
+  const { key, time, origin, expiresAt } = entry
+  if (!wantValue) return liveEntry(key, time, origin, NO_BYTES, 0, expiresAt)
+  return liveEntry(key, time, origin, entry.value, entry.prior, expiresAt)
 }
 
 /** Returns an entry that is cheap to queue: it retains no chunk of the store, and a collection's JSON stays unbuilt. */

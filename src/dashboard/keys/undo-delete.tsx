@@ -5,6 +5,7 @@
 
 import type { JSX } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
+import { withPlaceholders } from '../../client/calls/placeholders.ts'
 import { replacement } from '../../client/store/elements.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { SafeText } from '../parts/table.tsx'
@@ -38,7 +39,7 @@ export function UndoDelete({
   // The Delete button had the focus, and is now disabled.
   useEffect(() => main.current?.focus({ preventScroll: true }), [])
   const undo = async (): Promise<void> => {
-    const current = (await client.getEntry(key))?.version ?? null
+    const current = (await client.getEntry(key, withPlaceholders()))?.version ?? null
     if (current !== null && !isSameWrite(current, seen.current)) {
       seen.current = current
       setPhase('overwritten')

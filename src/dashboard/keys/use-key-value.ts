@@ -4,6 +4,7 @@
  */
 
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
+import { withPlaceholders } from '../../client/calls/placeholders.ts'
 import { partsOf } from '../../client/client-parts.ts'
 import type { Elements } from '../../client/store/elements.ts'
 import { HearsayError } from '../../core/errors.ts'
@@ -93,7 +94,7 @@ export function useKeyValue(
 async function follow(client: PageClient, key: string, show: Show, signal: AbortSignal): Promise<void> {
   let isKnown = false
   show(undefined)
-  for await (const event of client.watch({ key, signal })) {
+  for await (const event of client.watch(withPlaceholders({ key, signal }))) {
     if (event.type === 'put') show(event)
     else if (event.type === 'delete') show(null, event.version)
     else if (event.type === 'reset') show(undefined)

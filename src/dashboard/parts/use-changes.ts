@@ -1,6 +1,7 @@
 /** The latest changes of keys, for the views that show them as they happen. */
 
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
+import { withPlaceholders } from '../../client/calls/placeholders.ts'
 import type { WatchEvent } from '../../client/store/store.ts'
 import { Access, currentCursor, withRetries } from './use-client.ts'
 
@@ -41,7 +42,8 @@ export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
   useEffect(() => {
     const follow = async (signal: AbortSignal): Promise<void> => {
       const { current } = waiting
-      for await (const event of client.watch({ prefix, from: await currentCursor(client, prefix || 'a'), signal })) {
+      const from = await currentCursor(client, prefix || 'a')
+      for await (const event of client.watch(withPlaceholders({ prefix, from, signal }))) {
         if (event.type !== 'put' && event.type !== 'delete') continue
         current.count++
         current.changes.push(event)

@@ -4,6 +4,7 @@
 
 import { textOf } from '../../client/codecs/codec.ts'
 import { parseJson } from '../../core/model/json-text.ts'
+import { PLACEHOLDER } from '../../core/model/oversized-value.ts'
 import { escapeUnsafe } from '../../diagnosis/safe-text.ts'
 
 export type ValueForm = 'json' | 'text' | 'bytes'
@@ -69,6 +70,7 @@ function indented(value: unknown): string {
 
 /** One line for a list. */
 export function preview(stored: Uint8Array): string {
+  if (stored === PLACEHOLDER) return 'more than 1 MiB'
   const text = textOf(stored.subarray(0, 4 * PREVIEW_CHARS))
   if (text === undefined && formOf(stored) === 'bytes') return `${stored.length} bytes`
   return previewText(text ?? textOf(stored) ?? '')

@@ -78,7 +78,7 @@ describe('a node that has believed a wrong clock', () => {
     await eventually(async () => (await wrong.get('own')) === undefined)
   })
 
-  describe.each([0, 1_500])('beside its only peer, with %i other keys in the range', (others) => {
+  describe.each([1, 1_500])('beside its only peer, with %i other keys in the range', (others) => {
     async function tiedNode(): Promise<HearsayNode> {
       const [wrong, right] = await clusterBesideClock(HOUR_MS, 'b')
       for (const prefix of ['flags/', 'sessions/'])
