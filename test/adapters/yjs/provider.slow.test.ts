@@ -182,10 +182,10 @@ describeTogether('the Yjs provider', () => {
     await bob.type(MANY.repeat(1_000))
     const kv = startClient(url)
     const ada = await open(kv.sub(PREFIX))
-    // The node sends one cursor to all new watches, so this one shows when the provider has got it.
+    // The node sends one cursor to all new watches, so the one after that of `ready` shows when the provider has it.
     const watch = kv.watch('other')
-    await watch.next()
-    await eventually(() => watch.cursor !== '')
+    const { value: ready } = await watch.next()
+    await eventually(() => watch.cursor !== ready.cursor)
     ada.provider.disconnect()
     await bob.type('!')
     const before = trafficOf(kv)
