@@ -18,6 +18,6 @@ describe('a streaming response', () => {
     const [list, watch] = await begin(2_000)
     // Nobody reads the list until the watch has ended with the token.
     expect(await watch?.text()).toContain('ready')
-    expect((await list?.text())?.slice(-1_000)).toContain('ERR_NOT_ALLOWED')
+    await expect(list?.text()).rejects.toThrow('terminated')
   })
 })
