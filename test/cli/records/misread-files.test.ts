@@ -6,12 +6,13 @@ import { bytes } from '../../../src/client/codecs/codec.ts'
 import { A, connected } from '../../support/virtual-client.ts'
 
 async function imported(text: string, textColumns: readonly string[] = [], fromLine = 1) {
-  const { time, connect, kv } = await connected()
+  const { time, connect } = await connected()
   const input = (async function* () {
     yield Buffer.from(text)
   })()
   const form = { codec: 'json', prefix: '', keyField: undefined, textColumns } as const
-  const done = importLines(input, connect(A, { codec: bytes }), { form, fromLine, onWritten() {} })
+  const kv = connect(A, { codec: bytes })
+  const done = importLines(input, kv, { form, fromLine, onWritten() {} })
   let isDone = false
   void done.then(() => {
     isDone = true
@@ -20,7 +21,7 @@ async function imported(text: string, textColumns: readonly string[] = [], fromL
   while (!isDone) await Promise.all([time.settle(), new Promise(setImmediate)])
   const { failure, notes } = await done
   const entries = await time.result(kv.scan().toArray())
-  const stored = Object.fromEntries(entries.map(({ key, value }) => [key, value]))
+  const stored = Object.fromEntries(entries.map(({ key, value }) => [key, Buffer.from(value).toString()]))
   return { stored, failure: (failure as Error | undefined)?.message, notes: notes.join('\n') }
 }
 
