@@ -123,7 +123,7 @@ export class Keepers {
     return this.#staying(now).filter((name) => peers.includes(name))
   }
 
-  /** The rule `yield`. A node of the previous release never yields. */
+  /** If all disks are leaving, the first by name stays for the others. A node of the previous release would not. */
   get #isFirstOfLeavers(): boolean {
     const mayYield = this.#candidates.filter((name) => !this.#runsPreviousRelease(name))
     return this.#hasOwnFolder && mayYield.every((name) => this.#context.options.name < name)
