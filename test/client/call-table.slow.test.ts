@@ -59,6 +59,9 @@ async function heard(kv: any, options: object): Promise<unknown[]> {
   return [await subscription.next(), await subscription.next()]
 }
 
+/** One value is undecodable, which would otherwise fail the call whatever its other options are. */
+const skipping = (options: object): object => ({ onError: () => {}, ...options })
+
 const onDevice =
   (call: Call): Call =>
   async (kv, options) => {
@@ -86,17 +89,17 @@ const CALLS: Record<string, Call> = {
   get: (kv, o) => kv.get('k/a', o),
   getEntry: async (kv, o) => (await kv.getEntry('k/a', o)).value,
   has: (kv, o) => kv.has('k/a', o),
-  getMany: (kv, o) => kv.getMany(['k/a', 'k/text'], o),
+  getMany: (kv, o) => kv.getMany(['k/a', 'k/text'], skipping(o)),
   getSync: (kv, o) => kv.getSync('k/a', o),
   hasSync: (kv, o) => kv.hasSync('k/a', o),
-  getManySync: (kv, o) => kv.getManySync(['k/a', 'k/text'], o),
+  getManySync: (kv, o) => kv.getManySync(['k/a', 'k/text'], skipping(o)),
   put: async (kv, o) => void (await kv.put('k/a', 2, o)),
   delete: async (kv, o) => void (await kv.delete('k/a', o)),
   touch: async (kv, o) => void (await kv.touch('k/a', { ttl: null, ...o })),
   update: (kv, o) => kv.update('k/a', () => 2, o),
   batch: async (kv, o) => void (await kv.batch([{ type: 'put', key: 'k/a', value: 2 }], o)),
   deletePrefix: (kv, o) => kv.deletePrefix('k/', { limit: 2, ...o }),
-  scan: async (kv, o) => (await kv.scan(o).toArray()).map(({ key }: any) => key),
+  scan: async (kv, o) => (await kv.scan(skipping(o)).toArray()).map(({ key }: any) => key),
   keys: (kv, o) => kv.keys(o).toArray(),
   count: (kv, o) => kv.count(o),
   watch: (kv, o) => eventsOf(kv.watch(o), () => putAll(kv)),
