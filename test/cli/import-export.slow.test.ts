@@ -87,6 +87,29 @@ describe('export and import', () => {
   })
 
   it.each([
+    [1e17, 'json'],
+    [-(2 ** 60), 'string'],
+    [1e22, 'msgpack'],
+    [Number.MAX_SAFE_INTEGER, 'json'],
+  ])('copy a counter of %d with the codec %s', async (total, codec) => {
+    await node.put('huge', total)
+    await node.counter('huge').add(0)
+    const { stdout } = await run(['export', '--codec', codec, '--url', url])
+    await node.delete('huge')
+    expect(await run(['import', '--codec', codec, '--url', url], { stdin: stdout })).toMatchObject({ code: 0 })
+    expect(await node.counter('huge').get()).toBe(total)
+  })
+
+  it.each([1e17, -(2 ** 60), 1e22])('copy a field of the codec msgpack that was incremented to %d', async (total) => {
+    const map = node.sub('', msgpack).map('sums')
+    await map.add('huge', total)
+    const { stdout } = await run(['export', '--codec', 'msgpack', '--url', url])
+    await node.delete('sums')
+    expect(await run(['import', '--codec', 'msgpack', '--url', url], { stdin: stdout })).toMatchObject({ code: 0 })
+    expect(await map.get('huge')).toBe(total)
+  })
+
+  it.each([
     ['map', { milk: 2 }],
     ['counter', 5],
   ])('change neither the type nor the value of a %s that is deleted during the export', async (type, value) => {

@@ -78,7 +78,8 @@ function mapMember(fields: Elements, codec: CodecName): string {
     const isExact = json !== undefined && (codec !== 'json' || json.trim() === text)
     const copy = isExact && !isCounted ? exactCopy(codec, stored, json) : undefined
     if (copy !== undefined) copies.push(`${name}:${copy}`)
-    if (isCounted) counted.push(name)
+    // An import refuses to count a field that is too large to increment.
+    if (isCounted && !isBeyondLimit(content)) counted.push(name)
     if (isExact) value.push(`${name}:${json}`)
     else if (text === undefined) base64.push(`${name}:"${stored.toString('base64')}"`)
     else {
