@@ -33,14 +33,14 @@ export function arePredicted(commands: readonly { readonly name: string }[]): re
 
 export function estimateSize(
   writes: readonly PlannedWrite[],
-  reads: Pick<HostReads, 'borrow' | 'estimateSize'>,
+  reads: Pick<HostReads, 'borrow' | 'estimateSize' | 'nowMs'>,
   prefersMarkers: boolean,
 ): SizeEstimate {
   const size = reads.estimateSize(prefersMarkers)
   for (const { write, writtenBytes } of stringSizesOf(writes, reads)) {
     if (UNPREDICTABLE.test(write.name)) continue
     if (COPIES_VALUE.test(write.name)) addCopy(size, write)
-    else size.addWrite(changesOf(write))
+    else size.addWrite(changesOf(write, reads.nowMs()))
     // A touch is logged without its value.
     if (!CHANGES_EXPIRY.test(write.name)) size.addBytes(writtenBytes)
   }
@@ -58,7 +58,7 @@ function addCopy(size: SizeEstimate, write: PlannedWrite): void {
 }
 
 /** The changes that a command may make, without the values of strings. */
-function changesOf(write: PlannedWrite): readonly Change[] {
+function changesOf(write: PlannedWrite, nowMs: number): readonly Change[] {
   const { name, keys } = write
   const [key] = keys
   if (key === undefined) return []
@@ -66,7 +66,18 @@ function changesOf(write: PlannedWrite): readonly Change[] {
   const additions = mayGrow(write) ? additionsOf(write, key) : undefined
   if (additions !== undefined) return additions
   if (INCREMENTS.test(name)) return [{ kind: 'add', key, element: '', by: 1 }]
-  return keys.map((one) => ({ kind: CHANGES_EXPIRY.test(name) ? 'touch' : 'delete', key: one }))
+  if (CHANGES_EXPIRY.test(name)) return [expiryChangeOf(write, key, nowMs)]
+  return keys.map((one) => ({ kind: 'delete', key: one }))
+}
+
+/** A touch without a time to live rewrites the most, so it also stands for the commands whose effect is unknown. */
+function expiryChangeOf({ name, args }: PlannedWrite, key: string, nowMs: number): Change {
+  if (!name.includes('expire')) return { kind: 'touch', key }
+  const givenMs = Number(String(args[2])) * (name.startsWith('p') ? 1 : 1_000)
+  const ttlMs = name.endsWith('at') ? givenMs - nowMs : givenMs
+  if (ttlMs > 0) return { kind: 'touch', key, ttlMs }
+  const surelyDeletes = ttlMs <= 0 && args.length === 3
+  return { kind: surelyDeletes ? 'delete' : 'touch', key }
 }
 
 function removalsOf({ name, args }: PlannedWrite, key: string): readonly Change[] {
