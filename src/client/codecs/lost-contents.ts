@@ -19,7 +19,17 @@ export interface LostContents {
 export function hidesContents(object: object): boolean {
   const kind = kindOf(object)
   if (PLAIN_KINDS.has(kind)) return false
-  return ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || Object.keys(object).length === 0
+  return (
+    ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || isOpaqueSubclass(object) || Object.keys(object).length === 0
+  )
+}
+
+/** A subclass can have its own `Symbol.toStringTag`. The prototype of errors has none. */
+function isOpaqueSubclass(object: object): boolean {
+  for (let parent = Object.getPrototypeOf(object); parent !== null; parent = Object.getPrototypeOf(parent)) {
+    if (OPAQUE_KINDS.has(Object.getOwnPropertyDescriptor(parent, Symbol.toStringTag)?.value)) return true
+  }
+  return object instanceof Error
 }
 
 /**
@@ -34,11 +44,11 @@ export function lostContentsOf(value: unknown, text: string): LostContents | und
 
 function mayLoseContents(value: object, text: string): boolean {
   const isFlat = !text.includes('{', 1)
-  const pending: object[] = [value]
+  const pending = [jsonFormOf(value, '')]
   for (let visited = 0; pending.length > 0; visited++) {
-    // A `toJSON` that depends on its key or on state can lead this search into a cycle that the text does not have.
+    // A `toJSON` that depends on state can lead this search into a cycle that the text does not have.
     if (visited > text.length) return true
-    const object = jsonFormOf(pending.pop() as object)
+    const object = pending.pop()
     if (!isObject(object)) continue
     if (isLost(object)) return true
     if (!isFlat) addInnerObjects(object, pending)
@@ -47,22 +57,24 @@ function mayLoseContents(value: object, text: string): boolean {
 }
 
 /** With `for … of` and `Object.hasOwn`, the search takes twice as long. */
-function addInnerObjects(object: Fields, pending: object[]): void {
+function addInnerObjects(object: Fields, pending: unknown[]): void {
   if (Array.isArray(object)) {
-    for (let index = 0; index < object.length; index++) if (isObject(object[index])) pending.push(object[index])
+    for (let index = 0; index < object.length; index++) {
+      if (isObject(object[index])) pending.push(jsonFormOf(object[index], index))
+    }
     return
   }
   for (const name in object) {
     const field = object[name]
-    if (isObject(field) && hasOwnField.call(object, name)) pending.push(field)
+    if (isObject(field) && hasOwnField.call(object, name)) pending.push(jsonFormOf(field, name))
   }
 }
 
 /** The `toJSON` of a `Buffer` does not count, because its result is not read back as bytes. That of a date is slow. */
-function jsonFormOf(object: { readonly toJSON?: unknown }): unknown {
+function jsonFormOf(object: { readonly toJSON?: unknown }, key: string | number): unknown {
   const { toJSON } = object
   if (typeof toJSON !== 'function' || ArrayBuffer.isView(object)) return object
-  return toJSON === Date.prototype.toJSON ? undefined : toJSON.call(object, '')
+  return toJSON === Date.prototype.toJSON ? undefined : toJSON.call(object, String(key))
 }
 
 function isLost(object: object): boolean {
