@@ -7,8 +7,8 @@ import { HearsayError } from '../../core/errors.ts'
 import { isRoundedInteger, numbersOf } from '../../core/model/json-numbers.ts'
 import { type Codec, textOf } from './codec.ts'
 
-/** Shorter integers are always exact. */
-const LONG_DIGITS = /\d{16}/
+/** An integer with fewer digits and no exponent is always exact. */
+const MAYBE_LONG = /\d{16}|\de[-+]?\d/i
 
 /**
  * Returns the codec for values that will be encoded again. Its `decode` also throws `ERR_INVALID_VALUE` if that would
@@ -33,5 +33,5 @@ function decodeExactly<V>(codec: Codec<V>, stored: Uint8Array): V {
 
 function longIntegersOf(stored: Uint8Array): string[] {
   const text = textOf(stored) ?? ''
-  return LONG_DIGITS.test(text) ? Array.from(numbersOf(text)).filter(isRoundedInteger) : []
+  return MAYBE_LONG.test(text) ? Array.from(numbersOf(text)).filter(isRoundedInteger) : []
 }

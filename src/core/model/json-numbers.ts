@@ -30,6 +30,8 @@ export interface MisreadNumber {
 
 /** Longer numbers are assumed to lose precision, without a comparison. */
 const DIGITS_MAX = 1_000
+/** This many significant digits identify any float. */
+const FLOAT_DIGITS_MAX = 17
 
 /**
  * Finds the first number that changes when this valid, trimmed JSON text is parsed. A value that is only a number may
@@ -46,7 +48,19 @@ export function misreadNumber(json: string): MisreadNumber | undefined {
 
 /** Whether the text is an integer that has other digits after it is parsed and printed, such as most 64-bit ids. */
 export function isRoundedInteger(typed: string): boolean {
-  return /^-?\d{16,}(\.0+)?$/.test(typed) && !isSameAmount(typed, String(Number(typed)))
+  const isLongInteger = /^-?\d{16,}(\.0+)?$/.test(typed) || isIntegerWithExponent(typed)
+  return isLongInteger && !isSameAmount(typed, String(Number(typed)))
+}
+
+/** Beyond 64 bits, a number counts only if it has more digits than a float. C prints 1e23 as 9.9999999999999992e+22. */
+function isIntegerWithExponent(typed: string): boolean {
+  if (!/^-?\d+(\.\d+)?e[-+]?\d+$/i.test(typed)) return false
+  const size = Math.abs(Number(typed))
+  if (size <= Number.MAX_SAFE_INTEGER) return false
+  if (size === Number.POSITIVE_INFINITY || typed.length > DIGITS_MAX) return true
+  const [digits = '', power] = amountOf(typed.replace(/^-/, '')).split('e')
+  const isFloat = size > 2 ** 64 && digits.length <= FLOAT_DIGITS_MAX
+  return Number(power) >= 0 && !isFloat
 }
 
 function isSameAmount(typed: string, read: string): boolean {

@@ -96,6 +96,11 @@ describe('an update of a value with a long integer', () => {
 
   it.each([
     '9007199254740993',
+    '{"id":1.2345678901234567891e19}',
+    '[9.007199254740993E+15]',
+    '[90071992.54740993e8]',
+    '[90071992547409930e-1]',
+    '[1e400]',
     '{"ids":[-1152921504606846976]}',
     '{"id":1700000000000000001,"text":"1700000000000000001"}',
   ])('is refused if it would change the digits: %s', async (text) => {
@@ -108,6 +113,14 @@ describe('an update of a value with a long integer', () => {
       expect(await storedAfter(text, rewrite)).toBe(text)
     },
   )
+
+  it.each([
+    ['[1e21,1.5E300,1.2345678901234568e+29]', '[1e+21,1.5e+300,1.2345678901234568e+29]'],
+    ['[1.10000000000000009e0,1e-400]', '[1.1,0]'],
+    ['[6.0221407599999999e+23,9.9999999999999992e+22]', '[6.02214076e+23,1e+23]'],
+  ])('succeeds if an exponent belongs to a float: %s', async (text, stored) => {
+    expect(await storedAfter(text, rewrite)).toBe(stored)
+  })
 
   it('succeeds with a codec that keeps the digits', async () => {
     const increment = (text = ''): string => String(BigInt(text) + 1n)
