@@ -5,6 +5,7 @@ import type { ReadScope } from '../../core/protocol/step.ts'
 import { TRANSIENT_SLAB_BYTES, ValueSlab } from '../../core/store/table/value-slab.ts'
 import { DATABASES } from '../databases.ts'
 import { type Glob, parseGlob } from '../glob.ts'
+import { patternOf } from '../keyspace.ts'
 import { failure, type Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { NOT_A_FLOAT, NOT_AN_INTEGER, RespError, SYNTAX } from '../resp-error.ts'
@@ -140,7 +141,7 @@ export function scanAt(
   for (let index = from + 1; index < args.length; index += 2) {
     const option = optionAt(args, index)
     if (index + 1 === args.length || !['match', 'count', ...others].includes(option)) throw new RespError(SYNTAX)
-    if (option === 'match') pattern = at(args, index + 1).toString()
+    if (option === 'match') pattern = patternOf(at(args, index + 1))
     else if (option === 'type') type = optionAt(args, index + 1)
     else count = integerAt(args, index + 1)
     if (count < 1) throw new RespError(SYNTAX)

@@ -10,7 +10,7 @@ import type { KeyRange } from '../../core/model/key-range.ts'
 import type { Change } from '../../core/model/write-request.ts'
 import { DATABASES } from '../databases.ts'
 import { parseGlob } from '../glob.ts'
-import type { Keyspace } from '../keyspace.ts'
+import { type Keyspace, patternOf } from '../keyspace.ts'
 import type { Reply, ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
@@ -27,7 +27,7 @@ export const KEYS: CommandTable = {
     arity: 2,
     flags: ['readonly'],
     run(session, args) {
-      const glob = parseGlob(at(args, 1).toString())
+      const glob = parseGlob(patternOf(at(args, 1)))
       const range = session.keys.range(glob.prefix)
       const items = session.memory.beginItems()
       let count = 0

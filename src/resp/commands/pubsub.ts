@@ -3,6 +3,7 @@
 import { notAllowed } from '../../access/rights.ts'
 import { CHANNELS_MAX, type ChannelKind } from '../../wire/peer/signal-content.ts'
 import { parseGlob } from '../glob.ts'
+import { patternOf } from '../keyspace.ts'
 import { sizeOfNames } from '../pubsub/cluster-subscribers.ts'
 import { sizeOf } from '../pubsub/subscriptions.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
@@ -47,7 +48,7 @@ function subscribing(verb: string, kind: ChannelKind): CommandDefinition {
 /** Throws unless the client may read the channel, or every channel that the pattern could match. */
 function nameOf({ keys }: RespSession, kind: ChannelKind, arg: Buffer): string {
   if (kind !== 'pattern') return keys.channelOf(arg, 'subscribe')
-  const pattern = arg.toString()
+  const pattern = patternOf(arg)
   if (!keys.maySubscribe(kind, pattern)) throw notAllowed('all channels of this pattern')
   return pattern
 }
@@ -102,7 +103,7 @@ function report(session: RespSession, args: Args): void {
 
 function listChannels(session: RespSession, kind: ChannelKind, args: Args): void {
   const { keys, memory } = session
-  const glob = parseGlob(args.length > 2 ? at(args, 2).toString() : '*')
+  const glob = parseGlob(args.length > 2 ? patternOf(at(args, 2)) : '*')
   withNames(session, kind, glob.prefix, (writer, names) => {
     const shown = names.filter((name) => glob.matches(name) && keys.maySubscribe('channel', name))
     memory.mustFit(sizeOfNames(shown), 'the reply needs')
