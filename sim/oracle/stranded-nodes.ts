@@ -14,7 +14,7 @@ export function isAnyStranded({ nodes, machines, plan, ledger: { meetings } }: S
   if (nodes.every(({ name }) => isShop(plan.sites, name))) return true
   if (nodes.length === 1) return nodes.some((node) => awaitsRemovedSeed(node, meetings))
   const canFind = (one: SimNode, other: SimNode): boolean =>
-    one.seeds.includes(other.address) || (meetings.hasMet(one, other) && meetings.hasMet(other, one))
+    one.seedAddresses.includes(other.address) || (meetings.hasMet(one, other) && meetings.hasMet(other, one))
   const links = nodes.flatMap((one) =>
     nodes.filter((other) => canFind(one, other)).map((other) => [one.name, other.name] as const),
   )
@@ -23,7 +23,7 @@ export function isAnyStranded({ nodes, machines, plan, ledger: { meetings } }: S
 
 /** The last node has no stable time until it has met another one. It needs no excuse if its disk remembers one. */
 function awaitsRemovedSeed(node: SimNode, meetings: Meetings): boolean {
-  const hasMissedSeed = node.seeds.some((seed) => seed !== node.address) && !meetings.hasMetAnyone(node)
+  const hasMissedSeed = node.seedAddresses.some((seed) => seed !== node.address) && !meetings.hasMetAnyone(node)
   return hasMissedSeed && node.host?.replica.stableTime() === undefined
 }
 

@@ -76,6 +76,7 @@ const LABELS: Labels = {
   lostFile: ({ node, how }) => `a file of ${node} is ${how}`,
   oldImage: ({ node }) => `${node}'s disk is rolled back`,
   emptyDisk: ({ node }) => `${node} loses its disk`,
+  strayCopy: ({ node }) => `a copy of ${node}'s disk starts`,
   clonedDisk: ({ node }) => `${node}'s disk is cloned`,
 
   processCrash: ({ kind, process }) => outageLabel(kind, process),

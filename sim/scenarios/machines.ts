@@ -95,11 +95,14 @@ export const large: Scenario = {
 /** Addresses are commonly reused on developers' machines and in container networks. */
 export const reusedAddress: Scenario = {
   name: 'reused-address',
-  text: 'A node of another cluster with the same cluster name takes the address of a stopped member, first under another node name and then under the same one. The clusters stay apart, and the members return.',
+  text: 'A node of another cluster with the same cluster name takes the address of a stopped member or seed, under another node name or under the same one. Later a copy of a disk starts without seeds. The clusters stay apart, and the members return.',
   nodes: 4,
-  seconds: 40,
+  seconds: 50,
   faults: [
-    { kind: 'reusedAddress', atMs: 5_000, forMs: 10_000, node: 'n3', hasSameName: false },
-    { kind: 'reusedAddress', atMs: 20_000, forMs: 10_000, node: 'n4', hasSameName: true },
+    { kind: 'reusedAddress', atMs: 5_000, forMs: 12_000, node: 'n3', hasSameName: false },
+    { kind: 'reusedAddress', atMs: 5_000, forMs: 12_000, node: 'n1', hasSameName: false },
+    { kind: 'reusedAddress', atMs: 25_000, forMs: 12_000, node: 'n4', hasSameName: true },
+    { kind: 'reusedAddress', atMs: 25_000, forMs: 12_000, node: 'n2', hasSameName: true },
+    { kind: 'strayCopy', atMs: 42_000, forMs: 3_000, node: 'n3' },
   ],
 }

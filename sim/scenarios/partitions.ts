@@ -22,9 +22,10 @@ export const splitBrain: Scenario = {
 
 export const startsAlone: Scenario = {
   name: 'starts-alone',
-  text: 'A new node reaches no other node for ten seconds, as with wrong seed addresses. It starts alone and accepts writes, but is not ready until it has reached the others. Then all nodes converge.',
+  text: 'A new node with the option startAlone reaches no other node for ten seconds. It starts alone and accepts writes, but is not ready until it has reached the others. Then all nodes converge.',
   nodes: 3,
   seconds: 20,
+  startAlone: true,
   faults: [{ kind: 'partition', atMs: 0, forMs: 10_000, parts: [['n1', 'n2'], ['n3']] }],
 }
 

@@ -178,6 +178,8 @@ export type RefusalCause =
   /** The clock of the dialling node is ahead. */
   | 'clockAhead'
   | 'clusterFull'
+  /** The two nodes belong to clusters of the same name that must not merge. */
+  | 'otherCluster'
   /** Any other refusal by a node, including those that a later version adds. */
   | 'other'
 

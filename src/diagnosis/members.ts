@@ -1,9 +1,10 @@
 /** Checks the cluster as the answering nodes report it: missing members and disks. */
 
-import { SECOND_SET } from '../core/election/base/advice.ts'
-import { adviceOnDial, adviceOnRefusal } from '../core/membership/dial-advice.ts'
+import { ADVICE_ON_OTHER_CLUSTER, adviceOnDial, adviceOnRefusal } from '../core/membership/dial-advice.ts'
+import { OTHER_FOUNDERS } from '../core/membership/dial-reasons.ts'
 import { RUNS_MAX } from '../core/membership/forgotten-runs.ts'
 import { size } from '../core/model/byte-size.ts'
+import { tooFewSeeds } from '../core/protocol/isolation.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
@@ -39,14 +40,29 @@ const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => 
 export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' | 'members'>[]): readonly Finding[] {
   const found = findingsOf('seeds')
   return inspections.flatMap(({ status, members }) => {
-    const { name, refusal, unmetSeeds } = status
+    const { name, refusal, missingMajority, unmetSeeds, seedFailures } = status
+    const foreign = seedFailures.find(({ reason }) => reason === OTHER_FOUNDERS)
+    if (foreign !== undefined) {
+      const what = `the seed ${foreign.seed} of ${name} leads to another cluster with the same name`
+      return found(
+        refusal === undefined ? 'warn' : 'fail',
+        what,
+        ADVICE_ON_OTHER_CLUSTER,
+        'a-seed-leads-to-another-cluster',
+      )
+    }
+    if (missingMajority !== undefined) {
+      const what = `${name} serves nothing: ${tooFewSeeds(missingMajority)}`
+      const advice = 'start the other nodes, or correct its seeds or the network'
+      return [found('fail', what, advice, 'a-node-cannot-reach-its-seeds'), ...checkDials(status)]
+    }
     if (refusal !== undefined)
       return found('fail', `a seed refuses ${name}: ${refusal}`, adviceOnRefusal(refusal), 'a-seed-refuses-a-node')
     // An outdated seed does no harm while the node reaches its cluster.
     const mayBeCutOff = status.links === 0 || members.some(isMissing)
     if (unmetSeeds === undefined) return mayBeCutOff ? checkDials(status) : []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
-    const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
+    const advice = 'correct its seeds, secret or cluster name, or repair the network'
     return found('fail', what, advice, 'a-node-cannot-reach-its-seeds')
   })
 }
@@ -199,9 +215,9 @@ function lostFileFinding({ name, lostFile }: StatusReport): Finding | undefined 
   return findingsOf('disk')('fail', `${what}, so some of its data is only in memory`, advice, 'a-data-file-is-lost')
 }
 
-function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Finding | undefined {
+function diskFinding({ name, disk, state, salvage, refusal, missingMajority }: StatusReport): Finding | undefined {
   const found = findingsOf('disk')
-  if (refusal !== undefined) return undefined
+  if (refusal !== undefined || missingMajority !== undefined) return undefined
   if (state === 'read-only' || disk === 'failed') {
     const advice = 'its log shows the reason; start it with a working disk'
     return found('fail', `${name} is read-only because its disk has failed`, advice, 'a-disk-has-failed')

@@ -21,6 +21,7 @@ export const SYMPTOMS = [
   'a-node-refuses-writes-because-of-its-clock',
   'a-prefix-is-not-a-pattern',
   'a-process-may-open-too-few-files',
+  'a-seed-leads-to-another-cluster',
   'a-seed-refuses-a-node',
   'a-voter-is-not-alive-or-does-not-vote',
   'counters-grow-with-every-start-of-a-node',

@@ -150,14 +150,11 @@ it('looks for a member again before it serves, once its secret is corrected', as
   expect(await servesAfter(2_000)).toBe(true)
 })
 
-it.each([
-  ['has a changed secret', NEW, false],
-  ['has its former secret', OLD, true],
-])('gives a slow seed the join timeout only if it may be wrong: it %s', async (_, secret, servesEarly) => {
+it('gives a slow seed the join timeout', async () => {
   const { stage, restart, servesAfter } = await stoppedNode(OLD)
   stage.net.deaf = true
-  await restart(secret)
-  expect(await servesAfter(4_000)).toBe(servesEarly)
+  await restart(NEW)
+  expect(await servesAfter(4_000)).toBe(false)
   expect(await servesAfter(2_000)).toBe(true)
 })
 

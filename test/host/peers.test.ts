@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { MEMBERS_MAX, NO_ROOM_FOR_MEMBER } from '../../src/core/membership/member-table.ts'
 import { REFUSED } from '../../src/core/ports.ts'
-import { DiskStage, NO_OP_EVENTS, put, type Started, textOf } from './disk-stage.ts'
+import { DiskStage, NO_OP_EVENTS, put, START_ALONE, type Started, textOf } from './disk-stage.ts'
 
 it('a seed that refuses the node appears without its password in the status, and nowhere in health checks', async () => {
   const stage = new DiskStage()
@@ -48,13 +48,13 @@ describe('a member that an operator forgets while it is dead', () => {
   })
 })
 
-it('a node with a wrong cluster name is not ready, though its own address is among its seeds', async () => {
+it('a node that starts alone with a wrong cluster name is not ready, though its own address is among its seeds', async () => {
   const stage = new DiskStage()
   stage.host('a', undefined)
   const seeds = ['a', 'b']
   const [wrong, first] = [
-    stage.host('b', undefined, seeds, { cluster: 'typo' }),
-    stage.host('c', undefined, ['c', 'nobody']),
+    stage.host('b', undefined, seeds, { cluster: 'typo', ...START_ALONE }),
+    stage.host('c', undefined, ['c', 'nobody'], START_ALONE),
   ]
   await stage.time.advance(8_000)
   expect(wrong.host.unready).toContain('a (it belongs to cluster c)')

@@ -18,6 +18,8 @@ const FOUNDERS_MAX = 16
 export class ClusterIdentity {
   /** Oldest first. Empty while the node knows no founder. Other classes only read it. */
   founders: readonly OriginId[] = []
+  /** Whether this process has merged its cluster with another. */
+  hasMerged = false
   readonly #effects: Effects
 
   constructor(effects: Effects) {
@@ -46,6 +48,7 @@ export class ClusterIdentity {
   receive(founders: readonly OriginId[], peer: string): void {
     const former = this.founders
     if (!this.#learn(founders) || former.length === 0 || hasCommon(former, founders)) return
+    this.hasMerged = true
     const text = 'Two clusters have merged permanently, because a seed address of one leads to the other'
     this.#effects.log('warn', { peer, mine: former, theirs: founders }, text)
   }

@@ -32,12 +32,6 @@ export class Halt {
     return this.#lacksSecret || hasWrongSecret || isClockAhead
   }
 
-  /** Whether the setting has changed, so that a slow refusal must arrive before the node serves. */
-  get awaitsRefusal(): boolean {
-    const { seeds, options } = this.#context
-    return this.#secret.isNew && !isDialOnly(options) && seeds.hasUnanswered
-  }
-
   /**
    * Whether the node checks the proofs of peers although it is open. Over `wss://`, members with a secret trust its
    * certificate and dial it. Their link would end its wait, and carry the writes of strangers.

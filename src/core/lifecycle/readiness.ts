@@ -5,7 +5,7 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
-import { isPresent, type Member } from '../membership/member-table.ts'
+import { isDialOnly, isPresent, type Member } from '../membership/member-table.ts'
 import { MESH_MAX } from '../membership/topology.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
@@ -42,6 +42,8 @@ export class Readiness {
   readonly #current = new Set<string>()
   /** The members whose addresses have refused a connection since their last message. */
   readonly #exited = new Set<string>()
+  /** The members from the log whose first dial has had no outcome yet. */
+  readonly #unanswered = new Set<string>()
   /** Member → until when the node waits for a link that has closed or was refused, in monotonic ms. */
   readonly #linkDeadlinesMs = new Map<string, number>()
   /** The peers that have sent a message over their current link. */
@@ -63,8 +65,10 @@ export class Readiness {
   start(nowMs: number): void {
     this.#startedMs = nowMs
     this.#roundStartedMs = nowMs
-    for (const { name, heartbeat } of this.#context.membership.members.values())
+    for (const { name, heartbeat } of this.#context.membership.members.values()) {
       this.#loggedRuns.set(name, heartbeat.origin)
+      if (!isDialOnly(heartbeat)) this.#unanswered.add(name)
+    }
     // A node with data sends a digest on each new link, which usually makes a pull unnecessary.
     if (!this.#context.run.isJoining) this.#nextPullMs = nowMs + PULL_EVERY_MS
   }
@@ -72,6 +76,17 @@ export class Readiness {
   heard(peer: string): void {
     this.#heard.add(peer)
     this.#exited.delete(peer)
+    this.#unanswered.delete(peer)
+  }
+
+  firstDialFailed(address: string): void {
+    for (const { name, heartbeat } of this.#context.membership.members.values())
+      if (heartbeat.address === address) this.#unanswered.delete(name)
+  }
+
+  /** Whether the first dial of a neighbour is still under way. */
+  get hasUnanswered(): boolean {
+    return this.#unanswered.values().some((name) => this.#context.membership.topology.wants(name))
   }
 
   /** A link that breaks during a long transfer must not make the node ready. */
@@ -192,7 +207,9 @@ export class Readiness {
     const { name, knownMs } = member
     const { joinTimeoutMs } = this.#context.options
     const sinceMs = Math.max(knownMs, this.#startedMs)
-    const patienceMs = isKnownToRun(member) ? joinTimeoutMs : Math.min(MEET_MS, joinTimeoutMs)
+    // If a peer has told this node about the member, that news applies.
+    const mayAnswer = this.#unanswered.has(name) && member.heartbeat.sequence === 0
+    const patienceMs = isKnownToRun(member) || mayAnswer ? joinTimeoutMs : Math.min(MEET_MS, joinTimeoutMs)
     const deadlineMs = this.#linkDeadlinesMs.get(name) ?? sinceMs + patienceMs
     // A DNS cache may still return the previous address of a running member.
     const mayResolveLater = isKnownToRun(member) && DNS_ADDRESS.test(member.heartbeat.address)

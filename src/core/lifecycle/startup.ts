@@ -7,6 +7,7 @@ import type { Voting } from '../agreement/voting.ts'
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
+import type { SeedTally } from '../membership/seed-table.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { type OriginId, parseOrigin } from '../model/origin.ts'
@@ -16,10 +17,12 @@ import type { AntiEntropy } from '../sync/anti-entropy.ts'
 import type { RevocationExchange } from '../sync/revocation-exchange.ts'
 import { ClusterIdentity } from './cluster-identity.ts'
 import { Establishment } from './establishment.ts'
+import { FolderPlace } from './folder-place.ts'
 import { Halt } from './halt.ts'
 import type { Identity } from './identity.ts'
 import { InheritedBounds } from './inherited-bounds.ts'
-import { Join } from './join.ts'
+import { Join, lacksMajority } from './join.ts'
+import { MergeConsent } from './merge-consent.ts'
 import { OwnSecret } from './own-secret.ts'
 import { Phases, type Transitions } from './phases.ts'
 import { MEET_MS, Readiness } from './readiness.ts'
@@ -62,6 +65,8 @@ export class Startup {
   readonly clusterIdentity: ClusterIdentity
   readonly establishment: Establishment
   readonly ownSecret: OwnSecret
+  readonly place: FolderPlace
+  readonly mergeConsent: MergeConsent
   readonly halt: Halt
   readonly readiness: Readiness
   readonly inheritedBounds: InheritedBounds
@@ -77,6 +82,7 @@ export class Startup {
   #unreadyUntilMs = 0
   /** Whether the rule `refused` keeps this node from being ready. */
   #isRefused = false
+  #hasLoggedMissingMajority = false
   /** The host then decides whether to believe the machine's clock, so the next step is the first with the final time. */
   #hasJustAdmittedClients = false
 
@@ -86,6 +92,9 @@ export class Startup {
     this.clusterIdentity = new ClusterIdentity(context.effects)
     this.establishment = new Establishment(context)
     this.ownSecret = new OwnSecret(context)
+    this.place = new FolderPlace(context)
+    const { clusterIdentity, place } = this
+    this.mergeConsent = new MergeConsent(context, { clusterIdentity, place, election: parts.voting.election })
     this.halt = new Halt(context, this.ownSecret, () => this.isServing)
     this.readiness = new Readiness(context, parts.antiEntropy, parts.memory)
     this.inheritedBounds = new InheritedBounds(context, parts.antiEntropy)
@@ -105,9 +114,19 @@ export class Startup {
     return nowMs < this.#unreadyUntilMs
   }
 
+  /** How many seeds this node has met, while nothing but the rule `majority` keeps it from serving. */
+  get missingMajority(): SeedTally | undefined {
+    const { seeds } = this.#context
+    const phase = this.#phases.current
+    const needsCluster = phase.kind === 'joining' ? !phase.join.hasSource : phase.kind === 'returning' && this.#isNew
+    return needsCluster && !seeds.isRefused && lacksMajority(this.#context) ? seeds.tally : undefined
+  }
+
   /** Why a seed refuses this node, while that keeps it from serving or from being ready. */
   get refusal(): string | undefined {
-    return !this.isServing || this.#isRefused ? this.#context.seeds.refusal : undefined
+    const { seeds, run } = this.#context
+    if (run.isJoining && seeds.dispute !== undefined) return seeds.dispute
+    return !this.isServing || this.#isRefused ? seeds.refusal : undefined
   }
 
   /** Whether this node has reached a member, and does not have its revocations yet. */
@@ -137,6 +156,7 @@ export class Startup {
     this.clusterIdentity.recover(record)
     this.establishment.recover(record)
     this.ownSecret.recover(record)
+    this.place.recover(record)
   }
 
   salvage(record: LogRecord, now: Now): void {
@@ -152,6 +172,7 @@ export class Startup {
     const { run, state, membership, options, pendingRecords, salvagedEntries, effects, isCurrent } = this.#context
     const { salvageRecovery, memory, voting, identity } = this.#parts
     const former = parseOrigin(run.origin)
+    this.place.start()
     salvageRecovery.start(state.finishReplay(now, former))
     this.#enter(this.#phaseAfterReplay(now.monoMs))
     this.establishment.start()
@@ -181,6 +202,7 @@ export class Startup {
 
   linked(peer: string, nowMs: number): void {
     this.#context.seeds.linked()
+    this.place.linked()
     this.#tokenGate.linked(peer, nowMs)
   }
 
@@ -193,6 +215,10 @@ export class Startup {
     if (!this.isReady) this.readiness.linkDown(peer, nowMs)
   }
 
+  firstDialFailed(address: string): void {
+    if (!this.isReady) this.readiness.firstDialFailed(address)
+  }
+
   dialRefused(address: string, nowMs: number): void {
     if (!this.isReady) this.readiness.dialRefused(address, nowMs)
   }
@@ -203,6 +229,7 @@ export class Startup {
   }
 
   tick(now: Now): void {
+    if (!this.isServing) this.#logMissingMajority(now.monoMs)
     const phase = this.#phases.current
     if (phase.kind !== 'joining') return
     const decision = phase.join.decide(now.monoMs)
@@ -249,6 +276,16 @@ export class Startup {
     if (this.#mustJoin) return { kind: 'joining', join: new Join(context, this.#parts.antiEntropy, this.readiness) }
     const mayHavePeers = context.options.hasSeeds || context.membership.members.size > 0
     return mayHavePeers ? { kind: 'returning', sinceMs: nowMs } : { kind: 'catchingUp' }
+  }
+
+  #logMissingMajority(nowMs: number): void {
+    const { createdMs, options, effects, seeds } = this.#context
+    if (this.#hasLoggedMissingMajority || nowMs < createdMs + options.joinTimeoutMs) return
+    const tally = this.missingMajority
+    if (tally === undefined) return
+    this.#hasLoggedMissingMajority = true
+    const text = 'This node has no data, and serves nothing until it reaches its cluster or a majority of its seeds'
+    effects.log('warn', { reached: tally.met, of: tally.all, seeds: seeds.summary }, text)
   }
 
   #copyFrom(source: string, now: Now): void {
@@ -344,11 +381,17 @@ export class Startup {
 
   /** How long the clients of a returning node wait for its first comparison. */
   get #searchMs(): number {
-    const { seeds, linked, options, membership, state } = this.#context
-    // The rule `refused`: a restart does not let a new node serve an empty store next to its cluster.
-    const isNew = membership.isAlone && state.store.heldCount === 0
-    if (seeds.isRefused && isNew) return Number.POSITIVE_INFINITY
-    const mayReachMember = linked.size > 0 || seeds.isRefused
-    return mayReachMember || this.halt.awaitsRefusal ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
+    const { seeds, linked, options } = this.#context
+    // A restart does not let a new node serve an empty store next to its cluster.
+    if (this.#isNew && (seeds.isRefused || lacksMajority(this.#context))) return Number.POSITIVE_INFINITY
+    const isDialling = seeds.hasUnanswered || this.readiness.hasUnanswered
+    const mayReachMember = linked.size > 0 || seeds.isRefused || isDialling
+    return mayReachMember ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
+  }
+
+  /** Whether this node has seeds, but has never had a member and has no entries. */
+  get #isNew(): boolean {
+    const { membership, state } = this.#context
+    return membership.isAlone && state.store.heldCount === 0
   }
 }

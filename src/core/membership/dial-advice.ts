@@ -14,6 +14,7 @@ import {
   NODE_TLS_POLICY,
   OLDER_PEER,
   OPEN_NODE,
+  OTHER_FOUNDERS,
   OTHER_SECRET,
   OWN_TLS_POLICY,
   PROTOCOL_ERROR,
@@ -23,10 +24,14 @@ import {
 } from './dial-reasons.ts'
 import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 
+export const ADVICE_ON_OTHER_CLUSTER =
+  'remove the seed if it is wrong; to move this node into that cluster, stop it and empty its data folder; to combine the data of both clusters permanently, start it once with --merge'
+
 /** The first row applies of which the reason contains a text. The literal ones come from Node.js, ws and the links. */
 const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [
   [[NO_ROOM_FOR_MEMBER], 'forget the members that will not return'],
   [['belongs to cluster'], 'correct the seed or the cluster name'],
+  [[OTHER_FOUNDERS], ADVICE_ON_OTHER_CLUSTER],
   [[OLDER_PEER], UPGRADE_FIRST],
   [[OTHER_SECRET, LACKS_SECRET, OPEN_NODE], 'give both nodes the same secret'],
   [[CLOCK_BEHIND, CLOCK_AHEAD], 'synchronize the clocks of both machines'],

@@ -27,6 +27,7 @@ export const INVALID_PROOF = 'the proof of the dialling node is invalid'
 export const OLDER_PEER: string = `it is older than ${OLDEST_VERSION}`
 export const NEEDS_NEWER_PEERS: string = `this node needs peers of ${OLDEST_VERSION} or later`
 export const UPGRADE_FIRST: string = `upgrade all nodes to ${OLDEST_VERSION} first`
+export const OTHER_FOUNDERS = 'another cluster with the same name runs there'
 export const SILENT_NAME_SERVERS = 'no answer from the name servers'
 
 /** Begins the reason with which either side closes a link that carries invalid frames. */

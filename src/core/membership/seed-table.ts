@@ -21,6 +21,10 @@ class Seed {
   readonly label: string
   /** The latest other node that has accepted this one there. */
   name: string | undefined
+  /** The number of machines to which the address resolves. */
+  machines = 1
+  /** The latest other nodes that have answered there, oldest first. Never more than `machines`. */
+  names: readonly string[] = []
   /** Whether this node has answered its own dial there. The address may lead to other nodes too. */
   hasLedToSelf = false
   /** Whether the address resolves to machines that the host has not tried yet. */
@@ -42,8 +46,14 @@ class Seed {
   }
 }
 
+/** Of the machines that the seeds resolve to, how many this node has met. It counts itself only if it is one of them. */
+export interface SeedTally {
+  readonly met: number
+  readonly all: number
+}
+
 interface Parts {
-  readonly options: Pick<ReplicaOptions, 'address' | 'seeds'>
+  readonly options: Pick<ReplicaOptions, 'name' | 'address' | 'seeds'>
   readonly run: Pick<OwnRun, 'isEstablished'>
   readonly members: MemberTable
   readonly linked: ReadonlySet<string>
@@ -62,11 +72,14 @@ export class SeedTable {
     this.#seeds = [...new Set(parts.options.seeds)].map((address) => new Seed(address))
   }
 
-  dialled(address: string, outcome: DialOutcome, nowMs: number): void {
+  dialled(address: string, outcome: DialOutcome, nowMs: number, machines = 1): void {
     const seed = this.#at(address)
+    seed.machines = machines
     seed.isFailing = 'reason' in outcome
-    if (outcome.kind === 'reached') seed.name = outcome.name
-    else if (outcome.kind === 'self') seed.hasLedToSelf = true
+    if (outcome.kind === 'reached') {
+      seed.name = outcome.name
+      seed.names = [...seed.names.filter((name) => name !== outcome.name), outcome.name].slice(-machines)
+    } else if (outcome.kind === 'self') seed.hasLedToSelf = true
     else this.#failed(seed, outcome, nowMs)
   }
 
@@ -81,6 +94,38 @@ export class SeedTable {
 
   failureAt(address: string): DialFailure | undefined {
     return this.#at(address).failure
+  }
+
+  /** The latest other node that has accepted this one at the seed. */
+  nameAt(address: string): string | undefined {
+    return this.#at(address).name
+  }
+
+  /** Whether the seed is a name of several machines, including this one. */
+  isSharedWithSelf(address: string): boolean {
+    const { hasLedToSelf, machines } = this.#at(address)
+    return hasLedToSelf && machines > 1
+  }
+
+  /** The rule `majority`. A node counts once, however many seeds lead to it, and only while it is new too and within reach. */
+  get tally(): SeedTally {
+    const met = new Set<string>()
+    let unmet = 0
+    for (const seed of this.#seeds) {
+      const names = this.#newNodesAt(seed)
+      for (const name of names) met.add(name)
+      unmet += Math.max(0, seed.machines - names.size)
+    }
+    return { met: met.size, all: met.size + unmet }
+  }
+
+  /** Like `refusal`, if at least as many seeds lead to another cluster as to the one that this node has begun to join. */
+  get dispute(): string | undefined {
+    const foreign = this.#seeds.filter(leadsToOtherCluster)
+    const own = this.#seeds.filter((seed) => !seed.isFailing && seed.name !== undefined)
+    const [first] = foreign
+    if (first?.failure === undefined || foreign.length < own.length) return undefined
+    return `${first.label}: ${withoutCode(first.failure)}`
   }
 
   /** Whether a seed has ever refused this node, which has no link. */
@@ -110,10 +155,7 @@ export class SeedTable {
 
   /** Whether the first dial of another node's seed address is still under way. */
   get hasUnanswered(): boolean {
-    return this.#seeds.some((seed) => {
-      const isOwn = seed.hasLedToSelf || seed.address === this.#parts.options.address
-      return !isOwn && seed.name === undefined && seed.failure === undefined
-    })
+    return this.#seeds.some((seed) => !this.#isOwn(seed) && seed.name === undefined && seed.failure === undefined)
   }
 
   get hasUnexplored(): boolean {
@@ -189,7 +231,9 @@ export class SeedTable {
     if (kind !== 'refused' || linked.size > 0) return
     this.#refusedMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
-    if (failure.refusal !== 'noKeyedNode') seed.nodeRefusal = { cause: failure.refusal, untilMs }
+    // Neither a portal nor another cluster knows anything about this node's tokens or votes.
+    const isFromStranger = failure.refusal === 'noKeyedNode' || failure.refusal === 'otherCluster'
+    if (!isFromStranger) seed.nodeRefusal = { cause: failure.refusal, untilMs }
   }
 
   #at(address: string): Seed {
@@ -198,10 +242,26 @@ export class SeedTable {
     return seed
   }
 
+  #isOwn({ hasLedToSelf, address }: Seed): boolean {
+    return hasLedToSelf || address === this.#parts.options.address
+  }
+
+  #newNodesAt(seed: Seed): ReadonlySet<string> {
+    const { options, members, linked } = this.#parts
+    // A peer that has dialled this node need not be dialled again.
+    const peers = [...linked].filter((peer) => members.get(peer)?.heartbeat.address === seed.address)
+    const isNewAndPresent = (name: string): boolean => {
+      const member = members.get(name)
+      const isPresent = linked.has(name) || (linked.size > 0 && member?.status === 'alive')
+      return isPresent && member?.heartbeat.joining === true
+    }
+    const names = [...seed.names, ...peers].filter(isNewAndPresent)
+    return new Set(this.#isOwn(seed) ? [...names, options.name] : names)
+  }
+
   #isSilent(seed: Seed): boolean {
-    const { options, members } = this.#parts
-    if (seed.hasLedToSelf || seed.address === options.address) return false
-    return members.get(seed.name ?? '') === undefined && !this.#isMemberAddress(seed)
+    if (this.#isOwn(seed)) return false
+    return this.#parts.members.get(seed.name ?? '') === undefined && !this.#isMemberAddress(seed)
   }
 
   #isMemberAddress({ address }: Seed): boolean {
@@ -217,6 +277,10 @@ export class SeedTable {
 /** Whether nothing suggests that a node is running at the address. */
 export function isSilence({ kind }: DialOutcome): boolean {
   return kind === 'unreachable' || kind === 'notListening'
+}
+
+function leadsToOtherCluster({ isFailing, failure }: Seed): boolean {
+  return isFailing && failure?.kind === 'refused' && failure.refusal === 'otherCluster'
 }
 
 function withoutCode({ reason }: DialFailure): string {

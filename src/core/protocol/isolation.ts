@@ -11,6 +11,11 @@ export function isStray(status: StatusReport): boolean {
   return unmetSeeds !== undefined || (isAloneDespiteSeeds(status) && formerMembers === 0)
 }
 
+/** Why a new node does not serve. The reason continues a sentence about the node. */
+export function tooFewSeeds({ met, all }: NonNullable<StatusReport['missingMajority']>): string {
+  return `it has no data, and reaches ${met} of ${all} ${all === 1 ? 'seed' : 'seeds'}; it needs a member of its cluster, or a majority`
+}
+
 /** Why other nodes may have writes that cannot reach this one. The reason continues a sentence about the node. */
 export function whyCutOff(status: StatusReport): string | undefined {
   if (isStray(status) || status.refusal !== undefined) return 'has not reached its cluster'

@@ -15,6 +15,8 @@ export interface ReplicaOptions {
   readonly cluster: string
   /** The address at which peers can dial this node; empty if they cannot. */
   readonly address: string
+  /** The address as the settings give it, where that differs: with the port 0 instead of a random one. */
+  readonly configuredAddress?: string | undefined
   /** The node's location, such as a region or a rack. Links, digests and gossip prefer peers of the same zone. */
   readonly zone: string
   readonly rng: Rng
@@ -80,8 +82,12 @@ export interface ReplicaOptions {
   readonly voterPatienceMs: number
   /** Whether a voter assumes that its disk has never been rolled back. */
   readonly trustDisk: boolean
-  /** A joining node starts alone if it finds no source for this long. */
+  /** A starting node waits this long for a member that does not answer. */
   readonly joinTimeoutMs: number
+  /** Whether a new node may serve although it has not met a majority of its seeds. */
+  readonly startAlone: boolean
+  /** Whether the node merges with the first other cluster that a seed leads to. */
+  readonly merge: boolean
   /** A node that started alone becomes ready after this time, even without a member. */
   readonly readyAloneAfterMs: number
   /** Whether the list of lost updates keeps small values. */

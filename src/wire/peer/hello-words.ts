@@ -20,6 +20,8 @@ export const PEER_FACTS = [
   'voters',
   // It started empty, has not been ready, and has not caught up with a node that lacks this word.
   'unestablished',
+  // It is not joining, and has neither entries nor voters.
+  'blank',
 ] as const
 export type PeerFact = (typeof PEER_FACTS)[number]
 

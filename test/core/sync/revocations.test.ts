@@ -109,6 +109,7 @@ describe('a node that is catching up', () => {
 describe('clients with a token', () => {
   it('are served by an isolated node', () => {
     const [, b] = afterAbsence()
+    b.failDials()
     runHeartbeats(1, b)
     expect(b.readyCount).toBe(1)
     expect(b.replica.startup.awaitsRevocations).toBe(false)

@@ -1,0 +1,78 @@
+/**
+ * The rule `displaced`: a data folder remembers its members, so a copy of it would join their cluster wherever it starts.
+ * The log therefore notes the address at which its node last had a link, and a restore replaces that note. A node
+ * that finds its folder elsewhere needs seeds, with which the operator says that it belongs to the cluster.
+ */
+
+import type { ReplicaContext } from '../context/replica-context.ts'
+import { isDialOnly } from '../membership/member-table.ts'
+import { hashString } from '../model/set-hash.ts'
+import type { LogRecord, MemberNotesRecord } from '../protocol/log-record.ts'
+
+/** The note that a restore writes. */
+export const RESTORED: MemberNotesRecord = { kind: 'memberNotes', topic: 'place', notes: [['restored', 0]] }
+
+export type Displacement = 'restored' | 'moved' | 'left'
+
+type Context = Pick<ReplicaContext, 'options' | 'effects' | 'membership' | 'run'>
+
+export class FolderPlace {
+  /** Whether this process has started from a folder that has had no link since its restore. */
+  isRestored = false
+  readonly #context: Context
+  readonly #here: MemberNotesRecord
+  #noted: MemberNotesRecord | undefined
+
+  constructor(context: Context) {
+    const { configuredAddress, address } = context.options
+    const hash = { a: 0, b: 0 }
+    hashString(configuredAddress ?? address, hash)
+    this.#context = context
+    this.#here = { kind: 'memberNotes', topic: 'place', notes: [['address', hash.a >>> 0]] }
+  }
+
+  recover(record: LogRecord): void {
+    if (record.kind === 'memberNotes' && record.topic === 'place') this.#noted = record
+  }
+
+  start(): void {
+    this.isRestored = this.#displacement === 'restored'
+  }
+
+  /**
+   * Why the node must not start. Valid after the replay, until the node begins a new run. Its own address suffices as a
+   * seed if it cannot dial any member anyway.
+   */
+  get refusal(): Displacement | undefined {
+    const { options, membership } = this.#context
+    if (options.hasSeeds) return undefined
+    const members = [...membership.members.values()]
+    const isOwnSeed = options.seeds?.includes(options.address) === true
+    const needsSeeds = isOwnSeed ? members.some(({ heartbeat }) => !isDialOnly(heartbeat)) : members.length > 0
+    return needsSeeds ? this.#displacement : undefined
+  }
+
+  /** `undefined` if the node has simply restarted, or its log has no note. */
+  get #displacement(): Displacement | undefined {
+    const { membership, run } = this.#context
+    if (membership.forgottenRuns.covers(run.origin)) return 'left'
+    if (this.#noted === undefined || isSame(this.#noted, this.#here)) return undefined
+    return isSame(this.#noted, RESTORED) ? 'restored' : 'moved'
+  }
+
+  /** Only a link shows that the node belongs here. A start with seeds that lead nowhere does not. */
+  linked(): void {
+    if (this.#noted !== undefined && isSame(this.#noted, this.#here)) return
+    this.#noted = this.#here
+    this.#context.effects.append(this.#here)
+  }
+
+  /** The records for a checkpoint. */
+  records(): readonly LogRecord[] {
+    return this.#noted === undefined ? [] : [this.#noted]
+  }
+}
+
+function isSame(one: MemberNotesRecord, other: MemberNotesRecord): boolean {
+  return one.notes.join() === other.notes.join()
+}

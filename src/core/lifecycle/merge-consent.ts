@@ -1,0 +1,100 @@
+/**
+ * The rule `apart`: decides whether a node with other founders may link to this one, which merges the two clusters
+ * permanently. `README.md` in this folder lists the cases.
+ */
+
+import type { ReplicaContext } from '../context/replica-context.ts'
+import type { Election } from '../election/election.ts'
+import { birthOf, nameOf, type OriginId } from '../model/origin.ts'
+import type { Heartbeat } from '../protocol/message.ts'
+import type { ClusterIdentity } from './cluster-identity.ts'
+import type { FolderPlace } from './folder-place.ts'
+
+/** A node that shares no founder with this one, as its hello describes it. */
+export interface Stranger {
+  readonly heartbeat: Heartbeat
+  readonly founders: readonly OriginId[]
+  /** It has neither entries nor voters. */
+  readonly isBlank: boolean
+  readonly isVolatile: boolean
+  /** The seed at which it has answered; `undefined` if it has dialled this node. */
+  readonly seed: string | undefined
+}
+
+interface Parts {
+  readonly clusterIdentity: ClusterIdentity
+  readonly place: FolderPlace
+  readonly election: Pick<Election, 'hasVoters'>
+}
+
+export class MergeConsent {
+  readonly #context: ReplicaContext
+  readonly #parts: Parts
+
+  constructor(context: ReplicaContext, parts: Parts) {
+    this.#context = context
+    this.#parts = parts
+  }
+
+  /** Whether this node's cluster has neither entries nor voters. A joining node does not know that yet. */
+  get isBlank(): boolean {
+    const { run, state } = this.#context
+    const hasEntries = state.store.heldCount > 0 || state.store.isApplying
+    return !run.isJoining && !hasEntries && !this.#parts.election.hasVoters
+  }
+
+  admits(stranger: Stranger): boolean {
+    const { run, options } = this.#context
+    // A joining node may have followed a wrong seed, and would connect any two clusters that both accept it.
+    if (stranger.heartbeat.joining) return false
+    // The node that dials its seed has decided.
+    if (stranger.seed === undefined && !run.isJoining) return true
+    const isOrdered = options.merge && !this.#parts.clusterIdentity.hasMerged
+    if (isOrdered || this.isBlank || this.#hasStartedAlone) return true
+    if (stranger.isBlank && this.#expectsNewNode(stranger)) return true
+    return this.#isRestartedMember(stranger) || this.#isReplacedFleet(stranger)
+  }
+
+  /** Whether this node has founded a cluster only because it could not reach the one behind its seeds. */
+  get #hasStartedAlone(): boolean {
+    const { run, options } = this.#context
+    const isSoleFounder = this.#parts.clusterIdentity.founders.every((founder) => nameOf(founder) === options.name)
+    return isSoleFounder && !run.isJoining && (options.startAlone || !run.isEstablished)
+  }
+
+  /** A test server is empty at first too, so an empty node must have a reason to be at this seed. */
+  #expectsNewNode({ heartbeat, seed }: Stranger): boolean {
+    const { run, membership, seeds } = this.#context
+    if (run.isJoining || this.#parts.place.isRestored) return true
+    const formerName = seed === undefined ? undefined : seeds.nameAt(seed)
+    const addresses = [heartbeat.address, seed]
+    return [...membership.members.values()].some(
+      (member) => member.name === formerName || addresses.includes(member.heartbeat.address),
+    )
+  }
+
+  /** Whether the stranger is a member that has lost its data. Another cluster may use the same node names. */
+  #isRestartedMember({ heartbeat: { origin }, founders, isVolatile }: Stranger): boolean {
+    const knownRun = this.#knownRunOf(nameOf(origin), isVolatile)
+    if (knownRun === undefined) return false
+    // This very process has found its disk empty, so no clock is needed.
+    if (founders.join() === origin) return true
+    const lastSeen = Math.max(birthOf(knownRun), this.#context.state.coverage.versionVector.get(knownRun))
+    return founders.every((founder) => birthOf(founder) > lastSeen)
+  }
+
+  /** A node without a disk is forgotten at each shutdown, and a minority forgets the members that it merely misses. */
+  #knownRunOf(name: string, isVolatile: boolean): OriginId | undefined {
+    const { members, forgottenRuns, forgetting } = this.#context.membership
+    const forgotten = forgottenRuns.of(name)
+    const mayReturn = isVolatile || forgetting.minority.missedRuns.some((run) => run === forgotten)
+    return members.get(name)?.heartbeat.origin ?? (mayReturn ? forgotten : undefined)
+  }
+
+  /** Pods without disks have new names at each deploy, and found a cluster whenever they reach no older one. */
+  #isReplacedFleet({ isVolatile, seed }: Stranger): boolean {
+    const { options, seeds } = this.#context
+    const sharesSeed = seed !== undefined && seeds.isSharedWithSelf(seed)
+    return isVolatile && (options.isVolatile === true || sharesSeed)
+  }
+}
