@@ -59,6 +59,8 @@ export function tapReads(
   bytes.count = (...given) => noteFailure(count.apply(bytes, given))
   bytes.scan = (...given) => {
     const pages = scan.apply(bytes, given)
-    return { ...pages, next: (...wanted) => noteFailure(pages.next(...wanted)) }
+    const next = pages.next.bind(pages)
+    pages.next = (...wanted) => noteFailure(next(...wanted))
+    return pages
   }
 }
