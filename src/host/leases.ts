@@ -4,6 +4,7 @@ import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import type { LeaseToken } from '../core/protocol/report.ts'
 import type { Input, LeaseEvent, LeaseHandle, LeaseListener, ResumedLease } from '../core/protocol/step.ts'
+import type { HostApi } from './host-api.ts'
 import type { LeaseCall, WaitingCalls } from './waiting-calls.ts'
 
 /** The maximum number of fencing tokens in a status report. */
@@ -13,12 +14,15 @@ const CANDIDATES_MAX = 10_000
 
 type Caller = Pick<LeaseCall, 'name' | 'listener' | 'client'> & { readonly resumes?: ResumedLease }
 
+type Start = Pick<HostApi, 'isStarting' | 'afterStart'>
+
 export class Leases {
   readonly #step: (input: Input) => void
   readonly #timers: Timers
   readonly #refusal: () => HearsayError | undefined
   readonly #quorumTrouble: () => string | undefined
   readonly #calls: WaitingCalls
+  readonly #start: Start
   #isClosed = false
 
   constructor(
@@ -27,7 +31,9 @@ export class Leases {
     timers: Timers,
     refusal: () => HearsayError | undefined,
     quorumTrouble: () => string | undefined,
+    start: Start,
   ) {
+    this.#start = start
     this.#quorumTrouble = quorumTrouble
     this.#calls = calls
     this.#step = step
@@ -78,7 +84,6 @@ export class Leases {
     this.#begin({ name, listener, client }, (op) => ({ kind: 'watchLease', op, name }))
 
   #begin({ name, listener, client, resumes }: Caller, input: (op: number) => Input): LeaseHandle {
-    const refusal = this.#refusal() ?? this.#ownRefusal
     const call: LeaseCall = {
       kind: 'lease',
       listener,
@@ -89,9 +94,16 @@ export class Leases {
       attempt: resumes?.attempt,
     }
     const op = this.#calls.add(call)
-    if (refusal !== undefined) this.tell(op, refusal)
-    else this.#step(input(op))
+    const begin = (): void => {
+      const refusal = this.#refusal() ?? this.#ownRefusal
+      if (refusal !== undefined) this.tell(op, refusal)
+      else if (this.#calls.kindOf(op) === 'lease') this.#step(input(op))
+    }
+    // A program may already have its embedded node while that waits for its seeds. The start ends inside a step.
+    const stopWaiting = this.#start.isStarting ? this.#start.afterStart(() => this.#timers.afterTurn(begin)) : undefined
+    if (stopWaiting === undefined) begin()
     const end = (kind: 'resign' | 'abandonLease'): undefined => {
+      stopWaiting?.()
       if (this.#calls.remove('lease', op) !== undefined) this.#step({ kind, op })
       // The candidate has lost the lease, and has left the votes to its client.
       else if (kind === 'resign' && call.attempt !== undefined && !this.#isClosed) this.release(name, call.attempt)

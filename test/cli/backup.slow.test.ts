@@ -229,13 +229,13 @@ describe('hearsay backup', () => {
 })
 
 describe('hearsay restore', () => {
-  it('warns exactly if the node will connect to other members', async () => {
+  it('warns exactly if the node has other members', async () => {
     const warningOf = async (file: string, ...flags: readonly string[]): Promise<string> =>
       (await run(['restore', file, join(newFolder(), 'new'), ...flags])).stderr
     const [a] = await startCluster('ab')
     const file = await backupFile(a.url)
-    expect(await warningOf(file)).toMatch(/will join the live cluster \S+ \(b\).* deletes .*--cluster/)
-    expect(await warningOf(file, '--name', 'copy')).toContain('will join the live cluster')
+    expect(await warningOf(file)).toMatch(/belongs to the cluster \S+ \(b\).*--seeds.* deletes .*--cluster/)
+    expect(await warningOf(file, '--name', 'copy')).toContain('belongs to the cluster')
     expect(await warningOf(file, '--cluster', 'old')).toBe('')
     expect(await warningOf(await backupFile(), '--name', 'copy')).toBe('')
   })

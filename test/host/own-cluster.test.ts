@@ -1,7 +1,8 @@
 /** The rules `majority`, `apart` and `displaced`: a node neither invents a cluster nor switches to another. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { SimDisk } from '../../sim/disk/sim-disk.ts'
+import { FolderPlace } from '../../src/core/lifecycle/folder-place.ts'
 import type { Transport } from '../../src/core/ports.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { command, DiskStage, put, START_ALONE, type Started, textOf } from './disk-stage.ts'
@@ -106,6 +107,14 @@ describe('a node without data', () => {
     start('b', ['peers'], { transport: resolving(ALL) })
     await wait(5_000)
     expect(serves(a)).toBe(true)
+  })
+
+  it('counts the own name of a node as one machine, although it has two addresses', async () => {
+    const { stage, start, wait } = world()
+    const transport: Transport = { dial: (address, events) => stage.net.dial(address, events), machinesAt: () => 2 }
+    const nodes = ALL.map((name) => start(name, ALL, { transport }))
+    await wait(6_000)
+    expect(nodes.map(serves)).toEqual([true, true, true])
   })
 
   it('serves alone if the name resolves only to itself', async () => {
@@ -262,17 +271,54 @@ describe('two clusters', () => {
     expect([has(b, 'old'), has(b, 'new')]).toEqual([true, true])
   })
 
-  it('merge if an empty hub with a new name replaces a member', async () => {
-    const { start, stop, wait, write } = world()
-    const hub = start('hub', [])
-    await wait(500)
-    await write(hub, 'old')
-    start('shop', ['hub'])
+  it('stay apart if a new server with another name takes the address of a stopped member', async () => {
+    const { start, stop, wait, production } = world()
+    await stop((await production()).c)
+    const t = start('t', [], { address: 'c' })
+    await wait(10_000)
+    expect(has(t, 'live')).toBe(false)
+  })
+
+  it('stay apart if a pod of the servers meets a test server without a disk', async () => {
+    const { start, stop, wait, production } = world()
+    const { c } = await production()
+    start('pod', ALL, { isDiskless: true })
+    await wait(2_000)
+    await stop(c)
+    const t = start('t', [], { address: 'c', isDiskless: true })
+    await wait(10_000)
+    expect(has(t, 'live')).toBe(false)
+  })
+
+  it('stay apart although the founder still has `startAlone`', async () => {
+    const { start, stop, wait, write, trial } = world()
+    await trial('t')
+    const [a, b] = ['a', 'b'].map((name) => start(name, ['a', 'b'], START_ALONE)) as [Started, Started]
     await wait(3_000)
-    await stop(hub)
-    const next = start('hub2', [], { address: 'hub' })
+    await write(a, 'live')
+    await stop(b)
+    start('t', [], { disk: 'trial', address: 'b' })
+    await wait(10_000)
+    expect(has(a, 'test')).toBe(false)
+  })
+
+  it('merge if the two nodes of a shop have each started alone, and have met before the hub', async () => {
+    const { start, stop, wait, write } = world()
+    const seeds = ['hub', 's1', 's2']
+    const s1 = start('s1', seeds, START_ALONE)
+    const apart = start('s2', ['hub'], { ...START_ALONE, address: 'elsewhere' })
+    await wait(6_000)
+    for (const node of [s1, apart]) await write(node, 'sale')
+    await stop(apart)
+    start('s2', seeds, START_ALONE)
+    const office = start('hub', [], { address: 'office' })
     await wait(5_000)
-    expect(has(next, 'old')).toBe(true)
+    expect(s1.host.founders).toHaveLength(2)
+    await write(office, 'price')
+    await stop(office)
+    const hub = start('hub', [])
+    await wait(8_000)
+    expect(has(hub, 'sale')).toBe(true)
   })
 
   it('merge if both consist of pods without disks', async () => {
@@ -328,6 +374,32 @@ describe('a folder with members', () => {
     const again = start('a', [], { address: 'new' })
     await wait(2_000)
     expect(again.host.unready).toBeUndefined()
+  })
+
+  it('starts at the port that it has had at random', async () => {
+    const { start, stop, wait } = world()
+    const a = start('a', [], { configuredAddress: 'any port' })
+    start('b', ['a'])
+    await wait(3_000)
+    await stop(a)
+    const again = start('a', [])
+    await wait(2_000)
+    expect(serves(again)).toBe(true)
+  })
+
+  it('dials no member without seeds if its log has no address, as that of 0.9.0', async () => {
+    const { stage, start, stop, wait, production } = world()
+    const unnoted = vi.spyOn(FolderPlace.prototype, 'linked').mockImplementation(() => {})
+    await stop((await production()).a)
+    unnoted.mockRestore()
+    const dialled: string[] = []
+    const dial: Transport['dial'] = (address, events) => {
+      dialled.push(address)
+      return stage.net.dial(address, events)
+    }
+    start('a', [], { address: 'laptop', transport: { dial } })
+    await wait(10_000)
+    expect(dialled).toEqual([])
   })
 
   it('keeps its address in a checkpoint', async () => {

@@ -7,7 +7,7 @@ import { freeAddresses } from '../../scripts/support/free-ports.ts'
 import { restoreFolder } from '../../src/node/backup-tools.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { scratchFolder } from '../support/cleanup.ts'
-import { startCluster, startNode } from '../support/nodes.ts'
+import { eventually, startCluster, startNode } from '../support/nodes.ts'
 
 describe('a node whose seed is not running yet', () => {
   async function waiting() {
@@ -39,6 +39,15 @@ describe('a node whose seed is not running yet', () => {
     await startNode({ dataDir, listen: seed })
     await mirror.ready
     expect(mirror.get('k')).toBe(1)
+  })
+
+  it('lets a candidate wait until it has joined', async () => {
+    const { seed, node } = await waiting()
+    const errors: unknown[] = []
+    node.acquire('job', { timeout: 60_000 }).catch((error) => errors.push(error))
+    await startNode({ listen: seed })
+    await eventually(() => node.status().state === 'running')
+    expect(errors).toEqual([])
   })
 
   it('ends a waiting mirror when it closes', async () => {

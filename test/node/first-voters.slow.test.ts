@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { TIMEOUT_MS_DEFAULT } from '../../src/client/calls/call-options.ts'
 import { Election } from '../../src/core/election/election.ts'
 import { embeddedAdmin } from '../../src/node/embedded-admin.ts'
-import { command, DiskStage, type Started } from '../host/disk-stage.ts'
+import { command, DiskStage, START_ALONE, type Started } from '../host/disk-stage.ts'
 
 const ALL = ['a', 'b', 'c']
 
@@ -63,7 +63,7 @@ it('keeps one list if nodes start together with different options, and logs the 
 
 it('grants no lease for the longest lease time if a voter with an empty disk is cut off from a seed', async () => {
   const stage = new DiskStage()
-  const a = start(stage, 'a', ['a', 'b'], ['a'])
+  const a = stage.host('a', undefined, ['a', 'b'], { voters: ['a'], ...START_ALONE })
   await stage.time.advance(6_000)
   const events = compete(a)
   await stage.time.advance(60_000)
@@ -220,7 +220,7 @@ describe('a single automatic voter that restarts', () => {
 
 it('states the risk when it advises `voters set` on an isolated node', async () => {
   const stage = new DiskStage()
-  const a = stage.host('a', undefined, ALL)
+  const a = stage.host('a', undefined, ALL, START_ALONE)
   await stage.time.advance(6_000)
   const outcome = command(a.host, { kind: 'autoVoters' })
   await stage.time.advance(10_000)

@@ -107,9 +107,7 @@ describeTogether('an embedded node', () => {
     const ask = (path = '') => fetch(`http://127.0.0.1:${port}/${path}`).catch(() => undefined)
     await eventually(async () => {
       const answer = await ask()
-      return (
-        answer?.status === 503 && (await answer.text()) === 'the node is joining: it copies the entries of its peers\n'
-      )
+      return answer?.status === 503 && (await answer.text()).includes('it has no data, and reaches 0 of 1 seed')
     })
     expect((await ask('healthz'))?.status).toBe(200)
     expect((await ask('readyz'))?.status).toBe(503)
@@ -118,9 +116,9 @@ describeTogether('an embedded node', () => {
     await expect(early().get('x')).rejects.toMatchObject({ code: 'ERR_NOT_READY', retryable: true })
   })
 
-  it('serves clients after it has waited for its seeds in vain, but is not ready without a member', async () => {
+  it('serves clients with `startAlone` after it has waited for its seeds in vain, but is not ready without a member', async () => {
     const seeds = [await listen(createServer())]
-    const kv = await startNode({ name: 'new', seeds, joinTimeoutMs: 100 })
+    const kv = await startNode({ name: 'new', seeds, joinTimeoutMs: 100, startAlone: true })
     const ask = (path = '') => fetch(`${kv.url.replace('ws:', 'http:')}/${path}`)
     expect(kv.status()).toMatchObject({ state: 'running', recovery: undefined })
     expect((await ask('readyz'))?.status).toBe(503)

@@ -24,11 +24,10 @@ export class FolderPlace {
   #noted: MemberNotesRecord | undefined
 
   constructor(context: Context) {
-    const { configuredAddress, address } = context.options
-    const hash = { a: 0, b: 0 }
-    hashString(configuredAddress ?? address, hash)
+    const { address, configuredAddress = address } = context.options
+    const notes = [['address', hashOf(address)] as const, ['setting', hashOf(configuredAddress)] as const]
     this.#context = context
-    this.#here = { kind: 'memberNotes', topic: 'place', notes: [['address', hash.a >>> 0]] }
+    this.#here = { kind: 'memberNotes', topic: 'place', notes }
   }
 
   recover(record: LogRecord): void {
@@ -52,11 +51,20 @@ export class FolderPlace {
     return needsSeeds ? this.#displacement : undefined
   }
 
+  /** Whether the node must wait until a member dials it, because a log without the note may be a copy too. */
+  get mustBeDialled(): boolean {
+    const { options, membership } = this.#context
+    return this.#noted === undefined && !options.hasSeeds && membership.members.size > 0
+  }
+
   /** `undefined` if the node has simply restarted, or its log has no note. */
   get #displacement(): Displacement | undefined {
     const { membership, run } = this.#context
     if (membership.forgottenRuns.covers(run.origin)) return 'left'
-    if (this.#noted === undefined || isSame(this.#noted, this.#here)) return undefined
+    if (this.#noted === undefined) return undefined
+    // With the port 0, the setting stays while the address changes.
+    const here = new Set(this.#here.notes.map(String))
+    if (this.#noted.notes.some((note) => here.has(String(note)))) return undefined
     return isSame(this.#noted, RESTORED) ? 'restored' : 'moved'
   }
 
@@ -71,6 +79,12 @@ export class FolderPlace {
   records(): readonly LogRecord[] {
     return this.#noted === undefined ? [] : [this.#noted]
   }
+}
+
+function hashOf(address: string): number {
+  const hash = { a: 0, b: 0 }
+  hashString(address, hash)
+  return hash.a >>> 0
 }
 
 function isSame(one: MemberNotesRecord, other: MemberNotesRecord): boolean {

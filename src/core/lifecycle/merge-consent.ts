@@ -5,6 +5,8 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Election } from '../election/election.ts'
+import type { Member } from '../membership/member-table.ts'
+import type { VolatileRuns } from '../membership/volatile-runs.ts'
 import { birthOf, nameOf, type OriginId } from '../model/origin.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { ClusterIdentity } from './cluster-identity.ts'
@@ -24,6 +26,7 @@ export interface Stranger {
 interface Parts {
   readonly clusterIdentity: ClusterIdentity
   readonly place: FolderPlace
+  readonly volatileRuns: Pick<VolatileRuns, 'hasRunOf'>
   readonly election: Pick<Election, 'hasVoters'>
 }
 
@@ -50,27 +53,20 @@ export class MergeConsent {
     // The node that dials its seed has decided.
     if (stranger.seed === undefined && !run.isJoining) return true
     const isOrdered = options.merge && !this.#parts.clusterIdentity.hasMerged
-    if (isOrdered || this.isBlank || this.#hasStartedAlone) return true
-    if (stranger.isBlank && this.#expectsNewNode(stranger)) return true
+    if (isOrdered || this.isBlank || this.#hasStartedWithout(stranger.seed)) return true
+    // A test server is empty at first too, so only a node that is looking for its cluster accepts an empty one.
+    const isLooking = run.isJoining || this.#parts.place.isRestored
+    if (stranger.isBlank && isLooking) return true
     return this.#isRestartedMember(stranger) || this.#isReplacedFleet(stranger)
   }
 
-  /** Whether this node has founded a cluster only because it could not reach the one behind its seeds. */
-  get #hasStartedAlone(): boolean {
-    const { run, options } = this.#context
-    const isSoleFounder = this.#parts.clusterIdentity.founders.every((founder) => nameOf(founder) === options.name)
-    return isSoleFounder && !run.isJoining && (options.startAlone || !run.isEstablished)
-  }
-
-  /** A test server is empty at first too, so an empty node must have a reason to be at this seed. */
-  #expectsNewNode({ heartbeat, seed }: Stranger): boolean {
-    const { run, membership, seeds } = this.#context
-    if (run.isJoining || this.#parts.place.isRestored) return true
-    const formerName = seed === undefined ? undefined : seeds.nameAt(seed)
-    const addresses = [heartbeat.address, seed]
-    return [...membership.members.values()].some(
-      (member) => member.name === formerName || addresses.includes(member.heartbeat.address),
-    )
+  /** Whether this node's cluster has begun alone, and this seed is not where one of its members runs or has run. */
+  #hasStartedWithout(seed: string | undefined): boolean {
+    const { run, options, membership, seeds } = this.#context
+    const mayHaveStartedAlone = options.startAlone || !run.isEstablished
+    if (seed === undefined || run.isJoining || !mayHaveStartedAlone) return false
+    // The address of a forgotten member is not known.
+    return membership.forgottenRuns.size === 0 && !seeds.belongsToMember(seed)
   }
 
   /** Whether the stranger is a member that has lost its data. Another cluster may use the same node names. */
@@ -93,8 +89,11 @@ export class MergeConsent {
 
   /** Pods without disks have new names at each deploy, and found a cluster whenever they reach no older one. */
   #isReplacedFleet({ isVolatile, seed }: Stranger): boolean {
-    const { options, seeds } = this.#context
-    const sharesSeed = seed !== undefined && seeds.isSharedWithSelf(seed)
-    return isVolatile && (options.isVolatile === true || sharesSeed)
+    const { options, seeds, membership } = this.#context
+    if (!isVolatile) return false
+    if (seed !== undefined && seeds.isSharedWithSelf(seed)) return true
+    // Otherwise one pod would connect a test server to the servers of its cluster.
+    const hasNoDisk = (member: Member): boolean => this.#parts.volatileRuns.hasRunOf(member)
+    return options.isVolatile === true && [...membership.members.values()].every(hasNoDisk)
   }
 }

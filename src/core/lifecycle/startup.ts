@@ -8,6 +8,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
 import type { SeedTally } from '../membership/seed-table.ts'
+import type { VolatileRuns } from '../membership/volatile-runs.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { type OriginId, parseOrigin } from '../model/origin.ts'
@@ -59,6 +60,7 @@ interface Parts {
   readonly identity: Identity
   readonly memory: MemoryGuard
   readonly voting: Voting
+  readonly volatileRuns: VolatileRuns
 }
 
 export class Startup {
@@ -94,7 +96,8 @@ export class Startup {
     this.ownSecret = new OwnSecret(context)
     this.place = new FolderPlace(context)
     const { clusterIdentity, place } = this
-    this.mergeConsent = new MergeConsent(context, { clusterIdentity, place, election: parts.voting.election })
+    const { volatileRuns, voting } = parts
+    this.mergeConsent = new MergeConsent(context, { clusterIdentity, place, volatileRuns, election: voting.election })
     this.halt = new Halt(context, this.ownSecret, () => this.isServing)
     this.readiness = new Readiness(context, parts.antiEntropy, parts.memory)
     this.inheritedBounds = new InheritedBounds(context, parts.antiEntropy)

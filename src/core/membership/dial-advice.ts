@@ -25,7 +25,7 @@ import {
 import { NO_ROOM_FOR_MEMBER } from './member-table.ts'
 
 export const ADVICE_ON_OTHER_CLUSTER =
-  'remove the seed if it is wrong; to move this node into that cluster, stop it and empty its data folder; to combine the data of both clusters permanently, start it once with --merge'
+  'remove the seed if it is wrong; to combine the data of both clusters permanently, start this node once with --merge; to discard its data and join that cluster, stop it and empty its data folder'
 
 /** The first row applies of which the reason contains a text. The literal ones come from Node.js, ws and the links. */
 const ADVICE: readonly (readonly [texts: readonly string[], advice: string])[] = [

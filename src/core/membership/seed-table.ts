@@ -96,9 +96,10 @@ export class SeedTable {
     return this.#at(address).failure
   }
 
-  /** The latest other node that has accepted this one at the seed. */
-  nameAt(address: string): string | undefined {
-    return this.#at(address).name
+  /** Whether the seed is the address of one member, or has led to one. */
+  belongsToMember(address: string): boolean {
+    const seed = this.#at(address)
+    return this.#isMemberAddress(seed) || (seed.machines === 1 && seed.name !== undefined)
   }
 
   /** Whether the seed is a name of several machines, including this one. */
@@ -114,7 +115,9 @@ export class SeedTable {
     for (const seed of this.#seeds) {
       const names = this.#newNodesAt(seed)
       for (const name of names) met.add(name)
-      unmet += Math.max(0, seed.machines - names.size)
+      // The own name of a node leads to one machine, however many addresses that has.
+      const isOneNode = seed.address === this.#parts.options.address || this.#isMemberAddress(seed)
+      unmet += Math.max(0, (isOneNode ? 1 : seed.machines) - names.size)
     }
     return { met: met.size, all: met.size + unmet }
   }

@@ -23,7 +23,11 @@ function pairWith(options: Options): Record<'a' | 'b', ReplicaBench> {
 }
 
 function newcomer(name: string, { wallMs }: ReplicaBench, options: Options): ReplicaBench {
-  return ReplicaBench.ready(name, { wallMs, randomSeed: 1, replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
+  return ReplicaBench.ready(name, {
+    wallMs,
+    randomSeed: 1,
+    replica: { ...options, hasSeeds: true, seeds: ['ws://a'], startAlone: true },
+  })
 }
 
 function restart({ name, wallMs, records }: ReplicaBench, replica: Options, log = records): ReplicaBench {
@@ -85,8 +89,8 @@ describe('a joining node', () => {
 
 describe('new nodes that a seed rejects', () => {
   function rejected(options: Options): readonly [ReplicaBench, ReplicaBench] {
-    const x = ReplicaBench.ready('x', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
-    const y = ReplicaBench.ready('y', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
+    const x = ReplicaBench.ready('x', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'], startAlone: true } })
+    const y = ReplicaBench.ready('y', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'], startAlone: true } })
     for (const node of [x, y]) node.dialSeed('ws://a', 'foreign')
     linkAll(x, y)
     runHeartbeats(5, x, y)
@@ -119,7 +123,8 @@ describe('new nodes that a seed rejects', () => {
     first.write('own', 'v')
     runHeartbeats(2, first, y)
     unlinkAll(first, y)
-    const x = when === 'at once' ? first : restart(first, { ...small, hasSeeds: true, seeds: ['ws://a'] })
+    const x =
+      when === 'at once' ? first : restart(first, { ...small, hasSeeds: true, seeds: ['ws://a'], startAlone: true })
     x.dialSeed('ws://a', 'foreign')
     meet(x, y)
     const { a, b } = pairWith(CACHE)
@@ -158,8 +163,10 @@ describe('a default limit below the data', () => {
   it('is raised after an upgrade, and again at the next restart', () => {
     const { b } = pairWith({})
     const upgraded = restart(b, SMALL_DEFAULT)
+    upgraded.failDials()
     runHeartbeats(3, upgraded)
     const again = restart(upgraded, SMALL_DEFAULT, checkpointOf(upgraded))
+    again.failDials()
     runHeartbeats(3, again)
     for (const node of [upgraded, again]) {
       expect(node.replica.memory.report.limitBytes).toBe(60_000)
@@ -257,6 +264,7 @@ describe('a resized container', () => {
     [15_000, 15_000],
   ])('with a default of %i changes a raised limit to %i', (defaultBytes, limitBytes) => {
     const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)
+    upgraded.failDials()
     runHeartbeats(3, upgraded)
     resize(upgraded, defaultBytes)
     expect(upgraded.replica.memory.report.ownLimitBytes).toBe(limitBytes)
