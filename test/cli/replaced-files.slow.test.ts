@@ -21,7 +21,7 @@ function goodFile(): string {
 async function strayNode(): Promise<HearsayNode> {
   const seed = await startNode({ name: 'seed' })
   await seed.close()
-  return startNode({ seeds: [seed.url], joinTimeoutMs: 100 })
+  return startNode({ seeds: [seed.url], joinTimeoutMs: 100, startAlone: true })
 }
 
 describe.each([

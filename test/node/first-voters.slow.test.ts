@@ -63,7 +63,7 @@ it('keeps one list if nodes start together with different options, and logs the 
 
 it('grants no lease for the longest lease time if a voter with an empty disk is cut off from a seed', async () => {
   const stage = new DiskStage()
-  const a = stage.host('a', undefined, ['a', 'b'], { voters: ['a'], ...START_ALONE })
+  const a = stage.host('a', undefined, ['a', 'b'], { voters: ['a'], isAddressNew: false, ...START_ALONE })
   await stage.time.advance(6_000)
   const events = compete(a)
   await stage.time.advance(60_000)

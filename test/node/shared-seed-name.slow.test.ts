@@ -2,11 +2,11 @@
 
 import { expect, it } from 'vitest'
 import type { Disk, Transport } from '../../src/core/ports.ts'
-import { command, DiskStage, NO_OP_EVENTS, put, type Started } from '../host/disk-stage.ts'
+import { command, DiskStage, NO_OP_EVENTS, put, START_ALONE, type Started } from '../host/disk-stage.ts'
 
 const NEW = ['a', 'b', 'c']
 
-/** Starts a node whose seed `pods` leads to these machines in turn. */
+/** Starts a node with `startAlone`, whose seed `pods` leads to these machines in turn. */
 function startPod(stage: DiskStage, name: string, machines: readonly string[], disk?: Disk): Started {
   let dials = 0
   const nextMachine = (): string => (machines.length === 0 ? 'down' : (machines[dials++ % machines.length] ?? ''))
@@ -14,7 +14,7 @@ function startPod(stage: DiskStage, name: string, machines: readonly string[], d
     machinesAt: () => (dials === 0 ? 0 : machines.length),
     dial: (address, events) => stage.net.dial(address === 'pods' ? nextMachine() : address, events),
   }
-  return stage.host(name, disk, ['pods'], { transport })
+  return stage.host(name, disk, ['pods'], { transport, ...START_ALONE })
 }
 
 function stageWithCluster(): DiskStage {

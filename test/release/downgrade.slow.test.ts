@@ -116,7 +116,13 @@ it('reads the staged removals of a reconciliation, and the checkpoint that follo
 
 it('restores a backup of the folder of a node that has founded its cluster', async () => {
   const [dataDir, folder] = [newFolder(), newFolder()]
-  const founder = await startNode({ name: 'a', dataDir, seeds: ['ws://127.0.0.1:1'], joinTimeoutMs: 1 })
+  const founder = await startNode({
+    name: 'a',
+    dataDir,
+    seeds: ['ws://127.0.0.1:1'],
+    joinTimeoutMs: 1,
+    startAlone: true,
+  })
   await founder.put('stock', 5)
   await founder.close()
   const [backup, restored] = [join(folder, 'backup'), join(folder, 'restored')]

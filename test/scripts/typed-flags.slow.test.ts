@@ -168,14 +168,13 @@ describe('a server with a new disk', () => {
     await eventually(() => isCurrent(node, flags))
   })
 
-  it('overwrites the real flags if it stores its defaults', async () => {
-    const { node, restartPeer } = await startWithoutPeers()
-    await node.put('flags/newCheckout', DEFAULTS.newCheckout, { ifVersion: null })
-    const peer = await restartPeer()
-    await eventually(() => peer.getSync('flags/newCheckout') === false)
+  it('cannot overwrite the real flags with its defaults', async () => {
+    const { node } = await startWithoutPeers()
+    const put = node.put('flags/newCheckout', DEFAULTS.newCheckout, { ifVersion: null })
+    await expect(put).rejects.toMatchObject({ code: 'ERR_NOT_READY' })
   })
 
-  it('gives the defaults to a running client that reaches only its node', async () => {
+  it('leaves the flags to a running client that reaches only its node', async () => {
     const listen = await unusedAddress()
     const old = await startNode({ listen })
     await changeFlags(old, { newCheckout: true })
@@ -184,8 +183,8 @@ describe('a server with a new disk', () => {
     expect(readFlag(flags, 'newCheckout')).toBe(true)
     await old.close()
     await startNode({ listen, seeds: [await unusedAddress()], dataDir: scratchFolder(), joinTimeoutMs: 100 })
-    await eventually(() => !readFlag(flags, 'newCheckout'))
     expect(await isCurrent(kv, flags)).toBe(false)
+    expect(readFlag(flags, 'newCheckout')).toBe(true)
   })
 })
 
