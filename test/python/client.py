@@ -13,6 +13,7 @@ HELLO, GET, WRITE, SCAN, WATCH = range(5)
 ENTRY, WRITTEN, PAGE, EVENTS = range(32, 36)
 ERROR = 38
 MORE = 21
+MIRROR_CURSOR = 53
 
 
 class Client:
@@ -67,7 +68,10 @@ class Client:
         number = self.last_id
         is_ready = False
         while True:
-            _, (_, entries, ready, _) = await queue.get()
+            kind, fields = await queue.get()
+            if kind == MIRROR_CURSOR:
+                continue  # This client never resumes a watch.
+            _, entries, ready, _ = fields
             for entry in entries:
                 yield entry[2], value_of(entry)
             if ready:

@@ -47,6 +47,6 @@ describe.each(RECOGNIZED_BY_PEERS)('a node whose seed has $name', (release) => {
     const node = await startNode({ seeds: [old.url], joinTimeoutMs: 200 })
     const failure = await eventually(() => node.status().seedFailures[0])
     expect(failure?.reason).toContain('older than 0.9.0')
-    expect(await node.get('k')).toBeUndefined()
+    expect(node.status().keys).toBe(0)
   })
 })

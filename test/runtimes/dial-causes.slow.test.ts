@@ -21,7 +21,7 @@ const it = itNeeds('linux')
 const APPLICATION = `
   const { createNode } = ${importOf('hearsay')}
   async function isRejected(seed) {
-    const node = await createNode({ listen: '127.0.0.1:0', seeds: [seed], joinTimeoutMs: 100, logLevel: 'silent' })
+    const node = await createNode({ listen: '127.0.0.1:0', seeds: [seed], joinTimeoutMs: 100, startAlone: true, logLevel: 'silent' })
     while (node.status().seedFailures.length === 0) await new Promise((wake) => setTimeout(wake, 50))
     const error = await node.put('key', 1, { agree: true, timeout: 1_000 }).then(() => '', String)
     await node.close()

@@ -1,8 +1,8 @@
 /** Some runs of the whole simulator. For long tests use `npm run sim -- run --seeds N`. */
 
 import { describe, expect, it } from 'vitest'
-import { SWARM_DEFAULTS, type SwarmOptions } from '../../sim/plan/swarm.ts'
-import { run } from '../../sim/run/run.ts'
+import { drawPlan, SWARM_DEFAULTS, type SwarmOptions } from '../../sim/plan/swarm.ts'
+import { run, runPlan } from '../../sim/run/run.ts'
 import { depth } from '../support/depth.ts'
 
 /** Counters that only rise when something fails. */
@@ -14,7 +14,8 @@ function runOf(seed: number, options: Partial<SwarmOptions> = {}): ReturnType<ty
 
 describe('a simulated cluster', () => {
   it.each([1, 2, 3, 4, 5].slice(0, depth(1, 5)))('satisfies all invariants in seed %i', (seed) => {
-    const result = runOf(seed, { seconds: depth(10, 60) })
+    // A fault at the very start could otherwise keep the new cluster from serving for all of so short a run.
+    const result = runPlan({ ...drawPlan({ ...SWARM_DEFAULTS, seed, seconds: depth(10, 60) }), startAlone: true })
     expect(result.violation?.message).toBeUndefined()
     expect(result.acknowledged).toBeGreaterThan(50)
   })

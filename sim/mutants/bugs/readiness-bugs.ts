@@ -103,8 +103,8 @@ export const READINESS_BUGS: readonly Mutant[] = [
     text: 'A copy of a disk starts at another address without seeds, and joins the members that it remembers.',
     scenario: 'reused-address',
     file: 'src/core/lifecycle/folder-place.ts',
-    find: 'this.#context.effects.append(this.#here);',
-    replace: 'this.#noted = undefined;',
+    find: "? 'restored' : 'moved'",
+    replace: "? 'restored' : undefined",
   },
   {
     id: 'refused-returner-is-ready',

@@ -6,7 +6,7 @@ import { simulateStrictly } from '../../../sim/program/simulate.ts'
 /** Each client draws its own pauses between dials. */
 const JOBS = ['a', 'b', 'c', 'd', 'e']
 
-/** Why the leases of several clients have ended `afterMs` after all nodes were down for long, and the last one has started again. */
+/** Why the leases of several clients have ended `afterMs` after all nodes were down for long, and the seeds have started again. */
 async function endAfterRestart(nodes: number, isDiskless: boolean, afterMs: number): Promise<unknown[]> {
   let reasons: unknown[] = []
   const { error } = await simulateStrictly({
@@ -20,7 +20,7 @@ async function endAfterRestart(nodes: number, isDiskless: boolean, afterMs: numb
       const leases = await Promise.all(JOBS.map((job) => cluster.connect(last).acquire(job, { leaseMs: 60_000 })))
       for (const node of cluster.nodes) await cluster.crash(node)
       await cluster.sleep(15_000)
-      void cluster.start(last)
+      for (const node of cluster.nodes) void cluster.start(node)
       await cluster.sleep(afterMs)
       reasons = leases.map(({ signal }) => signal.reason)
     },

@@ -17,6 +17,11 @@ function chunksOf({ replica }: ReplicaBench): Uint8Array[] {
   return Reflect.get(replica.store.records, 'bytes')
 }
 
+/** One write cannot hold all the data. */
+function fill(node: ReplicaBench): void {
+  for (const keys of [KEYS.slice(0, 500), KEYS.slice(500)]) node.writeAll(keys.map((key) => put(key, VALUE_BYTES)))
+}
+
 /** Random keys get a shorter value, which needs a new record. */
 function overwrite(node: ReplicaBench, count: number): void {
   const rng = seededRng(1)
@@ -33,7 +38,7 @@ function beginPull(responder: ReplicaBench, requester: ReplicaBench): void {
 describe('a nearly full node', () => {
   it('needs no more memory for the pull of a peer than was written meanwhile', () => {
     const [a, b] = cluster(['a', 'b'] as const, NEARLY_FULL)
-    a.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    fill(a)
     beginPull(a, b)
     overwrite(a, 300)
     a.advance(100)
@@ -44,7 +49,7 @@ describe('a nearly full node', () => {
 
   it('tolerates as little dead space during a restart as while it runs', () => {
     const node = ReplicaBench.ready('a', NEARLY_FULL)
-    node.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    fill(node)
     overwrite(node, 1)
     const replayed = new ReplicaBench('a', { ...NEARLY_FULL, log: node.records })
     expect(replayed.replica.store.records.deadShareMax).toBe(1 / 8)
@@ -55,7 +60,7 @@ describe('a node at its ceiling', () => {
   it('continues the pull of a peer within its ceiling, when most of the store is deleted', () => {
     const limits = { memoryBytesMax: 0.75 * DATA_BYTES, memoryCeilingBytes: 0.95 * DATA_BYTES }
     const [a, b] = cluster(['a', 'b'] as const, { replica: limits })
-    a.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    fill(a)
     beginPull(a, b)
     for (const key of KEYS.filter((_, at) => at % 3 > 0)) a.write(key)
     a.receive(b, { ...PULL, nextPiece: 1 })

@@ -86,7 +86,7 @@ describe('a wrong clock beside two right ones', () => {
     await alone.close()
     const options = { name: 'c', seeds, dataDir: newFolder() }
     const former = await startOn({ offMs: 0 }, options)
-    const author = await startOn({ offMs: HOUR_MS }, { ...authorOptions, seeds })
+    const author = await startOn({ offMs: HOUR_MS }, { ...authorOptions, seeds, merge: true })
     await eventually(() => former.getSync('future') === 'v')
     await author.close()
     await former.put('lock', 'first', { ...LOCK, ack: 3 })
