@@ -1,4 +1,4 @@
-/** Nodes without data start while the network is down. None of them may serve a cluster of its own. */
+/** Nodes without data start while the network is down. They must end as one cluster. */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
@@ -11,7 +11,7 @@ const SECONDS = 30
 
 export const coldStarts: StoryFamily = {
   name: 'cold-starts',
-  text: 'All nodes are seeds, in odd seeds of the simulator behind one DNS name. The network of the new cluster comes up late, or a node gets an empty disk while it is cut off. A node without data serves only with a majority, and one cluster results.',
+  text: 'All nodes are seeds, in odd seeds of the simulator behind one DNS name. The network of the new cluster comes up late, or a node gets an empty disk while it is cut off. A node without data serves only with a majority, or in some seeds with startAlone, and one cluster results.',
   draw(seed) {
     const rng = seededRng(seed)
     const nodes = anyOf(rng, [2, 3, 3, 5, 8])
@@ -19,10 +19,8 @@ export const coldStarts: StoryFamily = {
     const isNew = rng() < 0.6
     const faults = isNew ? lateNetwork(rng, names) : newDiskWhileCutOff(rng, names)
     const seeds = seed % 2 === 1 ? { hasSeedName: true } : { seedCount: nodes }
-    return planOf(
-      { name: '', text: '', nodes, seconds: SECONDS, faults, isDiskless: isNew && rng() < 0.4, ...seeds },
-      seed,
-    )
+    const options = { isDiskless: isNew && rng() < 0.4, startAlone: rng() < 0.25, ...seeds }
+    return planOf({ name: '', text: '', nodes, seconds: SECONDS, faults, ...options }, seed)
   },
 }
 
