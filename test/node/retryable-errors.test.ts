@@ -52,6 +52,20 @@ describe('after a restore', () => {
     expect(await outcomeOf(stage, call(kv))).toBe('done')
   })
 
+  it('the option voters waits although only one of them knows of the restore', async () => {
+    const stage = new DiskStage()
+    const voters = ['a', 'b', 'c']
+    const hosts = voters.map((name) => stage.host(name, undefined, voters, { voters }).host)
+    hosts[2]?.replica.voting.election.replay({
+      kind: 'seats',
+      seats: { epoch: 0, holders: [{ node: 'c', incarnation: 0 }] },
+    })
+    await stage.time.advance(60_000)
+    expect(hosts.map(({ hasVoters }) => hasVoters)).toEqual([false, false, false])
+    await stage.time.advance(15_000)
+    expect(hosts.map(({ hasVoters }) => hasVoters)).toEqual([true, true, true])
+  })
+
   it('the status says how long the wait lasts', async () => {
     expect((await restored(new DiskStage())).status().votersWaitMs).toBeCloseTo(60_000, -3)
   })

@@ -244,7 +244,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     id: 'option-before-leases-end',
     rule: 'option',
     text: 'A voter from the `voters` option that has lost its disk and is cut off waits only half of the longest lease.',
-    file: 'src/core/election/changes/first-voters.ts',
+    file: 'src/core/election/changes/former-leases.ts',
     find: 'LEASE_MS_MAX * VOTER_MARGIN',
     replace: 'LEASE_MS_MAX / 2',
   },
