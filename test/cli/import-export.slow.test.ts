@@ -100,6 +100,17 @@ describe('export and import', () => {
     expect(await node.counter('huge').get()).toBe(total)
   })
 
+  it.each([
+    [1e17, 'json'],
+    [-(2 ** 60), 'string'],
+    [1e22, 'msgpack'],
+  ])('accept a counter of %d that still exists, with the codec %s', async (total, codec) => {
+    await node.put('huge', total)
+    await node.counter('huge').add(0)
+    const { stdout } = await run(['export', '--codec', codec, '--url', url])
+    expect(await run(['import', '--codec', codec, '--url', url], { stdin: stdout })).toMatchObject({ code: 0 })
+  })
+
   it.each([1e17, -(2 ** 60), 1e22])('copy a field of the codec msgpack that was incremented to %d', async (total) => {
     const map = node.sub('', msgpack).map('sums')
     await map.add('huge', total)

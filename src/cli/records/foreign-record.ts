@@ -63,11 +63,11 @@ export function readForeign(
 
 /**
  * Returns the store from which all these records come in base64, or `undefined`. `consul kv import` needs no `flags`,
- * so one record with that field is enough. Without any, the result is `consulOrText`, because ordinary records with
- * base64 text look exactly the same.
+ * so one record with that field is enough. Without any, the result is `likelyConsul` if a record is typical of Consul,
+ * and otherwise `consulOrText`, because ordinary records with base64 text look exactly the same.
  */
-export function storeOf(records: Iterable<Fields>): ForeignStore | 'consulOrText' | undefined {
-  const found = { etcd: false, consul: false, flags: false, encoded: false, text: false }
+export function storeOf(records: Iterable<Fields>): ForeignStore | 'likelyConsul' | 'consulOrText' | undefined {
+  const found = { etcd: false, consul: false, flags: false, folder: false, encoded: false, text: false }
   for (const fields of records) {
     const value = decodedValue(fields)
     const isEtcd = isOfEtcd(fields) && fromBase64(fields.key) !== undefined
@@ -77,13 +77,21 @@ export function storeOf(records: Iterable<Fields>): ForeignStore | 'consulOrText
     found.etcd ||= isEtcd
     found.consul ||= isConsul
     found.flags ||= /^\d+$/.test(String(fields.flags))
+    found.folder ||= isFolder(fields, value)
     found.encoded ||= value.length > 0 && isEncoded(fields)
     found.text ||= value.length > 0 && isReadable(value)
   }
   if (!found.encoded || found.etcd === found.consul) return undefined
   if (found.etcd) return 'etcd'
   if (found.flags) return 'consul'
+  if (found.folder) return 'likelyConsul'
   return found.text ? 'consulOrText' : undefined
+}
+
+/** Consul has an empty entry for each folder that was created explicitly, and accepts a record without a value. */
+function isFolder(fields: Fields, value: Uint8Array): boolean {
+  if (typeof fields.key !== 'string') return false
+  return fields.value === undefined || (value.length === 0 && fields.key.endsWith('/'))
 }
 
 function isOfEtcd(fields: Fields): boolean {

@@ -33,8 +33,6 @@ export async function* readRecords(
   const head: Line[] = []
   /** The unrecognized lines that the user has not asked to skip. */
   const title: Line[] = []
-  /** All lines above the first recognized one. */
-  const skipped: string[] = []
   let [first, second] = await readHead(lines, head)
   let named: string | undefined
   while (first && second && kindOf(first, second) === undefined && separatorOf(first.text, form, named) === undefined) {
@@ -42,7 +40,6 @@ export async function* readRecords(
     const isWanted = letter === undefined && first.number >= fromLine
     if (first.number > TITLE_LINES_MAX || (isWanted && first.text.length > TITLE_CHARS_MAX)) break
     if (isWanted) title.push(first)
-    skipped.push(first.text)
     named ??= letter
     head[first.number - 1] = { ...first, text: '' }
     ;[first, second] = await readHead(lines, head)
@@ -66,7 +63,7 @@ export async function* readRecords(
     yield* readJsonDocuments(await readText(all), form.keyField)
   } else if (separator !== undefined) {
     const notes = titleStart === undefined ? [] : [titleNote(titleStart.number, first.number)]
-    yield* readTable(all, first.text, separator, form, { lines: skipped, notes })
+    yield* readTable(all, first.text, separator, form, notes)
   } else if (kind === 'lines') {
     for await (const line of all) yield { ...line, next: line.number + 1 }
   } else {

@@ -15,6 +15,8 @@ const RECORD_FIELDS: readonly (string | undefined)[] = ['"key"', '"value"', '"ba
 const MAP_NOTE = 'the input is one object: each of its names becomes a key'
 const BASE64_NOTE =
   'the values are base64 text, and are stored as they are; if this is a file for `consul kv import`, add "flags":0 to one record and import it again, which decodes them all'
+const LIKELY_CONSUL =
+  'this looks like a file for `consul kv import`, but no record has "flags"; add "flags":0 to one record to decode all values, or pass the file through `jq -c .[]` to store them as base64 text'
 const LIMITED_DUMP =
   'the etcd dump is incomplete, as it has "more":true; repeat it without --limit, or pass it through `jq .kvs` to import only these keys'
 const COUNTED_DUMP = 'the etcd dump has only the number of its keys; repeat it without --count-only'
@@ -60,7 +62,7 @@ function* arrayItems(
   keyField: string | undefined,
 ): Generator<RecordLine, number> {
   const store = keyField === undefined ? storeOf(objectsOf(text, at)) : undefined
-  const origin = store === 'consulOrText' ? { notes: [BASE64_NOTE] } : { store }
+  const origin = originOf(store)
   const items = splitJson(text, at)
   let next = items.next()
   for (; next.done !== true; next = items.next()) {
@@ -72,6 +74,12 @@ function* arrayItems(
   if (next.value !== undefined) return next.value
   yield invalid(toLine(text.length, text.length, ''), 'the array has no closing bracket')
   return text.length
+}
+
+function originOf(store: ReturnType<typeof storeOf>): Partial<RecordLine> {
+  // Every record has the same fault, so skipping one does not help.
+  if (store === 'likelyConsul') return { fault: LIKELY_CONSUL, next: undefined }
+  return store === 'consulOrText' ? { notes: [BASE64_NOTE] } : { store }
 }
 
 /** The valid objects in the array at `at`. Other items are reported when it is their turn. */

@@ -69,25 +69,19 @@ function fieldOf(name: string, keyField: string | undefined): string {
   return keyField === undefined ? (FIELDS.get(name.toLowerCase()) ?? name) : name
 }
 
-/** What the input has above its header. The `notes` are passed on with those about the table. */
-interface Preamble {
-  readonly lines: readonly string[]
-  readonly notes: readonly string[]
-}
-
-/** `header` is the first of `lines` that is not blank. */
+/** `header` is the first of `lines` that is not blank. `titleNotes` are passed on with the notes about the table. */
 export async function* readTable(
   lines: AsyncIterable<Line>,
   header: string,
   separator: string,
   typedForm: RecordForm,
-  preamble: Preamble,
+  titleNotes: readonly string[],
 ): AsyncGenerator<RecordLine> {
   checkOneLine(header)
   const keyField = typedForm.keyField && matchName(typedForm.keyField, namesIn(header, separator))
   const form = { ...typedForm, keyField }
   const spool = new Spool()
-  const comments = new CommentedRows(preamble.lines)
+  const comments = new CommentedRows()
   let columns: readonly TableColumn[] = []
   let keyNote: string | undefined
   let shortRowNote: string | undefined
@@ -101,9 +95,9 @@ export async function* readTable(
         return
       }
       // A comment must not influence the types of the columns.
-      const isComment = comments.survey(row)
-      if (isComment) {
-        spool.add(JSON.stringify(row))
+      const commentFault = comments.faultOf(row)
+      if (commentFault !== undefined) {
+        spool.add(JSON.stringify({ ...row, fault: commentFault }))
         return
       }
       const key = cells[columns.findIndex(({ name }) => name === (form.keyField ?? 'key'))] ?? ''
@@ -121,8 +115,7 @@ export async function* readTable(
     for (const column of columns) column.conclude(quoting)
     const isObject = form.keyField === undefined && !columns.some(({ name }) => name === 'value' || name === 'base64')
     const remarks = [
-      ...preamble.notes,
-      comments.note(),
+      ...titleNotes,
       isObject ? OBJECT_NOTE : undefined,
       keyNote,
       shortRowNote,
@@ -131,8 +124,7 @@ export async function* readTable(
     const notes = remarks.filter((note) => note !== undefined)
     for await (const line of readLines(spool.bytes())) {
       const row: Row = JSON.parse(textOfLine(line))
-      const { number, next } = row
-      const fault = comments.faultOf(row) ?? row.fault
+      const { number, next, fault } = row
       yield { number, next, fault, text: toJson(row, columns, form, isObject), notes, isConverted: true }
     }
     yield { number: lastLine, text: '' }

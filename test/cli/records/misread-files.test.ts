@@ -32,6 +32,12 @@ describe('a row of a table', () => {
     'key,value\nfree,10\n-- trial,50\n',
     'key,value\nfree,10\n; trial,50\n',
     'key,value\nfree,10\n########\n',
+    'key,value\nfree,10\n#trial,50\n',
+    'key,value\nfree,10\n//trial,50\n',
+    'key,value\nfree,10\n--trial,50\n',
+    'key,value\nfree,10\n;trial,50\n',
+    'key,value\nfree,10\n/*trial,50*/\n',
+    'key,value\n\n#free,10\n#trial,50\n',
     'key,value\nfree,10\n# one, two, three\n',
     '```csv\nkey,value\n```\n',
     'id,key,value\n1,free,10\n# 2,trial,50\n',
@@ -50,17 +56,14 @@ describe('a row of a table', () => {
   })
 
   it.each([
-    ['# colours\nkey,value\n#f00,1\n#0f0,1\n', '#f00', []],
-    ['key,value\nrandom,1\n#general,1\n', '#general', []],
-    ['key,value\nfile,1\n--verbose,1\n', '--verbose', []],
+    ['# colours\nkey,value\n#f00,1\n#0f0,1\n', '#f00', ['key']],
+    ['key,value\nrandom,1\n#general,1\n', '#general', ['key']],
+    ['key,value\nrandom,1\n"#general",1\n', '#general', []],
+    ['key,value\nfile,1\n--verbose,1\n', '--verbose', ['key']],
     ['# fields\nkey,value\nname,1\n"# of seats",1\n', '# of seats', []],
     ['# fields\nkey,value\nname,1\n# of seats,1\n', '# of seats', ['key']],
   ])('is data in %j', async (text, key, textColumns) => {
     expect((await imported(text, textColumns)).stored[key]).toBe('1')
-  })
-
-  it('gets a note if it may be either', async () => {
-    expect((await imported('key,value\nfree,10\n#trial,50\n')).notes).toMatch(/^line 3: .* comment/)
   })
 })
 
@@ -87,6 +90,19 @@ describe('a file for Consul', () => {
 
   it('stays as it is without any flags, like ordinary base64 text', async () => {
     expect((await imported(JSON.stringify([euro]))).stored).toEqual({ currency: '"ZXVybw=="' })
+  })
+
+  it.each([{ key: 'config/', value: '' }, { key: 'config/', value: null }, { key: 'empty' }])(
+    'is refused as a whole without any flags if it has the record %j',
+    async (folder) => {
+      const outcome = await imported(JSON.stringify([euro, folder]))
+      expect(outcome).toEqual({ stored: {}, notes: '', failure: expect.stringContaining('add "flags":0') })
+    },
+  )
+
+  it('stays base64 text with a folder if each record has its own line', async () => {
+    const lines = [euro, { key: 'config/', value: '' }].map((record) => JSON.stringify(record))
+    expect((await imported(lines.join('\n'))).stored).toEqual({ currency: '"ZXVybw=="', 'config/': '""' })
   })
 
   it('is told how to be decoded if it has no flags', async () => {
