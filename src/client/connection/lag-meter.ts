@@ -5,7 +5,7 @@
  */
 
 /** A reply within this time shows that the mirrors are in sync. */
-const PROMPT_MS = 750
+export const PROMPT_MS = 750
 /**
  * A link can only be congested if it carries data, so the client asks often only after this many bytes. That spares a node
  * with many clients and small changes.

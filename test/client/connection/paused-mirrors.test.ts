@@ -57,6 +57,22 @@ async function inSync(open: (kv: Client<string>) => Mirror, kind: string) {
 }
 
 describe.each(Object.entries(MIRRORS))('%s', (_, open) => {
+  it('includes a silence in its age as soon as a ping is overdue', async () => {
+    const { time, net, kv, mirror } = await inSync(open, 'freeze')
+    await time.result(kv.has('a'))
+    for (const end of net.ends) end.stalled = true
+    await time.advance(5_000)
+    expect(mirror.ageMs).toBeGreaterThanOrEqual(5_000)
+  })
+
+  it('has no age while its idle connection answers pings', async () => {
+    const { time, mirror } = await inSync(open, 'freeze')
+    for (let step = 0; step < 50; step++) {
+      await time.advance(250)
+      expect(mirror.ageMs).toBe(0)
+    }
+  })
+
   describe.each(['freeze', 'sleep'])('after a %s', (kind) => {
     it('includes the pause in its age, until the node has answered over the same connection', async () => {
       const { time, net, mirror, pause } = await inSync(open, kind)
