@@ -23,6 +23,7 @@ import { PLACEHOLDER, PRIOR_OF_PLACEHOLDERS } from '../model/oversized-value.ts'
 import { type ElementChange, elementEntryOf } from '../model/watch-event.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
+import { PAGE_SKIPS_MAX, type Skip } from '../store/scan-snapshots.ts'
 import type { Store } from '../store/store.ts'
 import { detachedEntry } from '../store/table/detached-values.ts'
 import { contentOf } from './counter.ts'
@@ -33,6 +34,12 @@ import { collectionOf, type Value } from './value.ts'
 import { bytesOf, jsonOf } from './value-json.ts'
 
 type Visit = (entry: Entry) => boolean
+
+export interface TypesPage {
+  readonly types: readonly (readonly [key: string, type: MergedType])[]
+  /** The last key that was read, unless the range has ended. A page that has only skipped deleted values is empty. */
+  readonly reached: string | undefined
+}
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -142,19 +149,23 @@ export class VisibleEntries {
   }
 
   /** The first merged values in a range, in key order, with their types. */
-  mergedTypes(range: KeyRange, reverse: boolean, limit: number): readonly (readonly [key: string, type: MergedType])[] {
-    const found: (readonly [string, MergedType])[] = []
-    if (!this.#values.families.hasEverHeld) return found
-    for (const key of this.#owners(range, reverse)) {
+  mergedTypes(range: KeyRange, reverse: boolean, limit: number): TypesPage {
+    const types: (readonly [string, MergedType])[] = []
+    let skips = 0
+    for (const key of this.#values.families.hasEverHeld ? this.#owners(range, reverse) : []) {
       const type = mergedTypeOf(this.#values.at(key))
-      if (type !== undefined) found.push([key, type])
-      if (found.length === limit) break
+      if (type === undefined) skips++
+      else types.push([key, type])
+      if (types.length === limit || skips === PAGE_SKIPS_MAX) return { types, reached: key }
     }
-    return found
+    return { types, reached: undefined }
   }
 
-  /** Visits the entries in `range`, in key order or in reverse, until `visit` returns false. */
-  walk(range: KeyRange, reverse: boolean, visit: Visit): void {
+  /**
+   * Visits the entries in `range`, in key order or in reverse, until `visit` or `skip` returns false. `skip` gets the keys
+   * at which only the removed markers of a merged value remain.
+   */
+  walk(range: KeyRange, reverse: boolean, visit: Visit, skip: Skip = () => true): void {
     if (!this.#values.families.hasEverHeld) {
       this.#store.walk(range, reverse, visit)
       return
@@ -172,7 +183,8 @@ export class VisibleEntries {
       let value: Entry | undefined
       while (shouldContinue && owner && (key === undefined || compareKeys(owner, key) * (reverse ? -1 : 1) <= 0)) {
         value = this.merged(owner)
-        shouldContinue = value === undefined || visit(value)
+        if (value !== undefined) shouldContinue = visit(value)
+        else if (owner !== key) shouldContinue = skip(owner)
         owner = owners.next().value
       }
       return value?.key === key

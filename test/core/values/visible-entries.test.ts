@@ -58,7 +58,7 @@ it('an open scan does not see later changes of merged values, including addition
     atMs: 0,
     view: { shownKeyOf, composedAt: values.visible.merged },
   }
-  const scan = store.scanSnapshots.open((range, visit) => values.visible.walk(range, false, visit), view)
+  const scan = store.scanSnapshots.open((range, visit, skip) => values.visible.walk(range, false, visit, skip), view)
   const limits = { limit: 1, bytesMax: 1_000 }
   scan.next(limits, 0)
   node.change(add('b'), add('c'), add('d'))
