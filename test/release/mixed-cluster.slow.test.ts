@@ -49,6 +49,17 @@ it('brings each write to all nodes and clients, of either version', async () => 
   }
 })
 
+it('reads and resets a count that has more digits than a double', async () => {
+  const [old, present] = nodes as [HearsayNode, HearsayNode]
+  const map = present.map('long')
+  for (const history of [1 / 3, 1000]) {
+    await map.add('sum', history, { ack: 'all' })
+    await old.delete('long', { ack: 'all' })
+    expect(await map.add('sum', 0.00000015, { ack: 'all' })).toBe(0.00000015)
+    expect(await old.map('long').get('sum')).toBeCloseTo(0.00000015, 12)
+  }
+})
+
 it('continues a watch of either version at a node of the other', async () => {
   const [old, present] = nodes as [HearsayNode, HearsayNode]
   for (const [first, second] of [

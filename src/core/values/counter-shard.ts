@@ -4,18 +4,21 @@
  *
  * A shard is stored as JSON: `[since, at, count, context, aloneAt]`, omitting missing fields at the end. A context is
  * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …], askedAt]`.
+ *
+ * A count with more digits than a double is a JSON number with a capital E, such as `12345678960000015E-8`. Releases up
+ * to 0.9.0 read it as the nearest double.
  */
 
 import { isNatural, readNaturals, writeNaturals } from '../model/json-text.ts'
 import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
+import type { Count } from './sums.ts'
 
-export interface CounterShard {
+/** Its count is the sum of all additions from `since` to `at`. */
+export interface CounterShard extends Count {
   /** HLC at which the run began this count. */
   readonly since: number
   /** HLC of the latest addition; 0 before the first. */
   readonly at: number
-  /** The sum of all additions since the count began. */
-  readonly count: number
   readonly context?: ResetContext | undefined
   /** HLC at which this was the only shard left of a deleted counter. */
   readonly aloneAt?: number | undefined
@@ -43,9 +46,8 @@ export interface ResetContext {
 }
 
 /** A point in the count of a run. */
-export interface Dot {
+export interface Dot extends Count {
   readonly at: number
-  readonly count: number
 }
 
 export interface Position extends Dot {
@@ -55,10 +57,17 @@ export interface Position extends Dot {
   readonly reset?: Dot | undefined
 }
 
-export function encodeShard({ since, at, count, context, aloneAt }: CounterShard): Uint8Array {
+/** The position at a point of a shard or of another context. */
+export function positionAt({ at, count, exact }: Dot, isGone = false, reset?: Dot): Position {
+  return { at, count, exact, isGone, reset }
+}
+
+export function encodeShard(shard: CounterShard): Uint8Array {
+  const { since, at, count, exact, context, aloneAt } = shard
   const dot = [since, at, count]
-  if (context === undefined && aloneAt === undefined && dot.every(isNatural)) return writeNaturals(dot)
-  const fields: unknown[] = dot
+  const isBare = exact === undefined && context === undefined && aloneAt === undefined
+  if (isBare && dot.every(isNatural)) return writeNaturals(dot)
+  const fields: unknown[] = [since, at, packCount(shard)]
   if (context !== undefined) fields.push(packContext(context))
   if (aloneAt !== undefined) fields.push(aloneAt)
   return keyBytesOf(JSON.stringify(fields))
@@ -67,9 +76,9 @@ export function encodeShard({ since, at, count, context, aloneAt }: CounterShard
 /** Malformed bytes decode as an empty shard, so that they cannot crash a node. */
 export function decodeShard(bytes: Uint8Array): CounterShard {
   try {
-    const [since, at, count, context, aloneAt] = (readNaturals(bytes) ??
-      JSON.parse(readKey(bytes, 0, bytes.length))) as Packed
-    return { since, at, count, context: context && readContext(context), aloneAt }
+    const [since, at, packed, context, aloneAt] = (readNaturals(bytes) ?? parseShard(bytes)) as Packed
+    const { count, exact } = readDot(at, packed)
+    return { since, at, count, exact, context: context && readContext(context), aloneAt }
   } catch {
     return { since: 0, at: 0, count: 0 }
   }
@@ -86,30 +95,52 @@ export function isBareCount(bytes: Uint8Array, from: number, to: number): boolea
   return true
 }
 
-type Packed = [since: number, at: number, count: number, context?: PackedContext, aloneAt?: number]
+/** No sum of doubles needs a longer exponent. */
+const LONG_COUNT = /^-?\d+E-?\d{1,3}$/
+
+/** Leaves long counts as text. A reviver makes parsing several times slower, so other shards get none. */
+function parseShard(bytes: Uint8Array): unknown {
+  const text = readKey(bytes, 0, bytes.length)
+  if (!/\dE-?\d/.test(text)) return JSON.parse(text)
+  return JSON.parse(text, (_, value, { source = '' }) => (LONG_COUNT.test(source) ? source : value))
+}
+
+function packCount({ count, exact }: Count): unknown {
+  return exact === undefined ? count : JSON.rawJSON(exact)
+}
+
+function readDot(at: number, count: PackedCount): Dot {
+  if (typeof count === 'number') return { at, count, exact: undefined }
+  return { at, count: Number(count), exact: LONG_COUNT.test(count) ? count : undefined }
+}
+
+type PackedCount = number | string
+type Packed = [since: number, at: number, count: PackedCount, context?: PackedContext, aloneAt?: number]
 type PackedContext = [
   time: number,
   run: string,
   compactedAt: number,
   sum: number,
   isThere: boolean,
-  seen: [run: string, at: number, count: number, isGone: boolean, resetAt?: number, resetCount?: number][],
+  seen: [run: string, at: number, count: PackedCount, isGone: boolean, resetAt?: number, resetCount?: PackedCount][],
   askedAt?: number,
 ]
 
-function packContext({ time, run, compactedAt, sum, isThere, seen, askedAt }: ResetContext): PackedContext {
-  const positions = [...seen].map(([of, { at, count, isGone, reset }]): PackedContext[5][number] =>
-    reset === undefined ? [of, at, count, isGone] : [of, at, count, isGone, reset.at, reset.count],
-  )
-  const packed: PackedContext = [time, run, compactedAt, sum, isThere, positions]
+function packContext({ time, run, compactedAt, sum, isThere, seen, askedAt }: ResetContext): unknown[] {
+  const positions = [...seen].map(([of, position]) => {
+    const { at, isGone, reset } = position
+    const fields = [of, at, packCount(position), isGone]
+    return reset === undefined ? fields : [...fields, reset.at, packCount(reset)]
+  })
+  const packed = [time, run, compactedAt, sum, isThere, positions]
   if (askedAt !== undefined) packed.push(askedAt)
   return packed
 }
 
 function readContext([time, run, compactedAt, sum, isThere, seen, askedAt]: PackedContext): ResetContext {
   const positions = seen.map(([of, at, count, isGone, resetAt, resetCount = 0]) => {
-    const reset = resetAt === undefined ? undefined : { at: resetAt, count: resetCount }
-    return [of, { at, count, isGone, reset }] as const
+    const reset = resetAt === undefined ? undefined : readDot(resetAt, resetCount)
+    return [of, positionAt(readDot(at, count), isGone, reset)] as const
   })
   const context = { time, run, compactedAt, sum, isThere, seen: new Map(positions) }
   return askedAt === undefined ? context : { ...context, askedAt }

@@ -1,7 +1,7 @@
 /** Removes elements and resets counts. Each of these writes cancels what its node has seen, and nothing else. */
 
 import { type Counter, type ElementEntries, readCounter, resetOf } from './counter.ts'
-import type { Dot, Position } from './counter-shard.ts'
+import { type Dot, type Position, positionAt } from './counter-shard.ts'
 import type { RunShard } from './shard-list.ts'
 import type { Transaction } from './transaction.ts'
 
@@ -56,8 +56,8 @@ export function resetUpTo(
   // The rule `carry`: the new context overwrites this run's previous one, which `counter` omits if a marker hides it.
   const former = value.ownShard(element, counter).shard.context
   const carried = (former && resetOf(former))?.seen ?? []
-  for (const [run, { at, count }] of [...dots, ...carried])
-    if ((positions.get(run)?.at ?? -1) < at) positions.set(run, { at, count, isGone: false })
+  for (const [run, dot] of [...dots, ...carried])
+    if ((positions.get(run)?.at ?? -1) < dot.at) positions.set(run, positionAt(dot))
   // A reset must win over the resets that it has seen, even if the clock was set back.
   const time = Math.max(value.now, (counter.latest?.shard.context?.time ?? 0) + 1)
   const context = { time, run: value.run, compactedAt: 0, sum: 0, isThere: false, seen: positions }

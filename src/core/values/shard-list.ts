@@ -7,7 +7,7 @@ import type { LiveEntry } from '../model/entry.ts'
 import { runOf } from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { type CounterShard, type Dot, decodeShard, type ResetContext } from './counter-shard.ts'
-import { elementSum } from './sums.ts'
+import { countSince } from './sums.ts'
 
 export interface RunShard {
   readonly key: string
@@ -142,12 +142,12 @@ function readResets(shards: readonly RunShard[], latest: RunShard): typeof NO_RE
 }
 
 /** What the run has added after the point `seen`. */
-export function restOf({ key, shard }: RunShard, seen: Dot | undefined): number {
+export function restOf({ shard }: RunShard, seen: Dot | undefined): number {
   const { since, at, count } = shard
   // The run has begun a new count since that reset.
   if (seen === undefined || seen.at < since) return count
   // The rule `lost`: the reset may have seen additions that were later lost with a disk.
-  return seen.at >= at ? 0 : elementSum(key, [count, -seen.count])
+  return seen.at >= at ? 0 : countSince(seen, shard)
 }
 
 function latestContext(shards: readonly RunShard[]): RunShard | undefined {

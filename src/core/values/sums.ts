@@ -16,6 +16,14 @@ interface Decimal {
   readonly power: number
 }
 
+/** A sum of additions. The rule `digits`: after a reset by another run, it may need more digits than a double has. */
+export interface Count {
+  /** The nearest double. */
+  readonly count: number
+  /** All digits, such as `12345678960000015E-8`. Missing if `count` prints as that number. */
+  readonly exact?: string | undefined
+}
+
 /**
  * The rule `decimal`: adds the numbers as they print, and rounds only the result, so their order does not matter. A sum
  * of up to 15 significant digits is exact. As with `+`, a term that is not finite gives a sum that is not finite.
@@ -23,12 +31,38 @@ interface Decimal {
 export function decimalSum(terms: readonly number[]): number {
   const quick = integerSum(terms) ?? shortSum(terms)
   if (quick !== undefined) return quick
-  return terms.every(Number.isFinite) ? roundedSum(terms) : binarySum(terms)
+  return terms.every(Number.isFinite) ? roundedSum(terms.filter((term) => term !== 0).map(decimalOf)) : binarySum(terms)
 }
 
 /** Adds parts of the element that the shard at `shardKey` belongs to. */
 export function elementSum(shardKey: string, terms: readonly number[]): number {
   return integerSum(terms) ?? (isScore(elementOf(shardKey)) ? binarySum(terms) : decimalSum(terms))
+}
+
+/** Adds without rounding, so that `countSince` returns exactly this amount. */
+export function extendedCount(start: Count, amount: number): Count {
+  const quick = shortCountSum(start, amount)
+  if (quick !== undefined) return { count: quick }
+  const sum = exactSum([digitsOf(start), decimalOf(amount)])
+  const exact = textOf(sum)
+  const count = Number(exact)
+  const isPrinted = Number.isFinite(count) && exactSum([sum, decimalOf(-count)]).digits === 0n
+  return isPrinted ? { count } : { count, exact }
+}
+
+/** What was added between two points of a count. Only the result is rounded. */
+export function countSince(start: Count, end: Count): number {
+  const isLong = start.exact !== undefined || end.exact !== undefined
+  if (!isLong || !Number.isFinite(end.count - start.count)) return decimalSum([end.count, -start.count])
+  const { digits, power } = digitsOf(start)
+  return roundedSum([digitsOf(end), { digits: -digits, power }])
+}
+
+/** Returns `undefined` unless a double certainly has all digits of the sum. */
+function shortCountSum({ count, exact }: Count, amount: number): number | undefined {
+  if (exact !== undefined) return undefined
+  const isShort = Math.abs(count + amount) * MILLION < FIFTEEN_DIGITS
+  return integerSum([count, amount]) ?? (isShort ? shortSum([count, amount]) : undefined)
 }
 
 /** Returns `undefined` unless all terms and partial sums are safe integers. */
@@ -60,12 +94,25 @@ function binarySum(terms: readonly number[]): number {
   return terms.reduce((sum, term) => sum + term, 0)
 }
 
-function roundedSum(terms: readonly number[]): number {
-  const decimals = terms.filter((term) => term !== 0).map(decimalOf)
+function roundedSum(decimals: readonly Decimal[]): number {
+  return Number(textOf(exactSum(decimals)))
+}
+
+function exactSum(decimals: readonly Decimal[]): Decimal {
   const least = decimals.reduce((lowest, { power }) => Math.min(lowest, power), 0)
   let sum = 0n
   for (const { digits, power } of decimals) sum += power === least ? digits : digits * 10n ** BigInt(power - least)
-  return Number(`${sum}e${least}`)
+  return { digits: sum, power: least }
+}
+
+function textOf({ digits, power }: Decimal): string {
+  return `${digits}E${power}`
+}
+
+function digitsOf({ count, exact }: Count): Decimal {
+  if (exact === undefined) return decimalOf(count)
+  const [digits = '', power] = exact.split('E')
+  return { digits: BigInt(digits), power: Number(power) }
 }
 
 /** The shortest decimal that parses as this finite number. */

@@ -141,6 +141,21 @@ it('every node computes the correct total after every step', async () => {
   )
 })
 
+it('a compaction keeps every digit of a count that was reset', () => {
+  const [adder, deleter] = [new MemoryNode('r0'), new MemoryNode('r1')]
+  for (const by of [1 / 3, 1e9]) {
+    deleter.take(adder.write(add, '', by))
+    adder.take(deleter.write(deleteAll))
+  }
+  deleter.take(adder.write(add, '', 1e-9))
+  deleter.now += 2 * STEP_TIME
+  const horizon = { stable: deleter.now, isHeld: false, early: undefined, missed: collectionUpTo(0) }
+  expect(deleter.write(compact, '', { ...horizon, hasEnded: ({ run }) => run === 'r0' }, 0)).toHaveLength(1)
+  // The run was forgotten by mistake.
+  deleter.take(adder.write(add, '', 2e-9))
+  expect(deleter.total).toBe(3e-9)
+})
+
 it('a count stays reset when a later compaction loses to a concurrent reset that had not seen it', () => {
   const [ended, first, other] = ['r0', 'r1', 'r2'].map((run) => new MemoryNode(run)) as [
     MemoryNode,

@@ -5,9 +5,12 @@ import { describe, expect, it } from 'vitest'
 import { changesType } from '../../../src/client/merged-type.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { readCounter } from '../../../src/core/values/counter.ts'
+import { deleteAll, add as increment } from '../../../src/core/values/operations.ts'
 import { decimalSum } from '../../../src/core/values/sums.ts'
+import { depth } from '../../support/depth.ts'
 import { cluster } from '../clusters.ts'
 import { deliverAll, linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { MemoryNode } from './memory-node.ts'
 
 const add = (by: number, element = ''): Change => ({ kind: 'add', key: 'n', element, by })
 const set = (text: string, element = ''): Change => ({
@@ -85,6 +88,62 @@ describe.each([
     deliverAll(a, b)
     expect(total(a, element)).toBe(18e15)
   })
+})
+
+describe.each([
+  ['a counter', ''],
+  ['a field', 'fx'],
+  ['a score', 'zx'],
+])('%s that another node has deleted', (_, element) => {
+  const amount = fc.oneof(
+    fc.double({ min: -1e12, max: 1e12, noNaN: true }),
+    fc.integer().map((cents) => cents / 100),
+    fc.integer(),
+  )
+  const sumsOf = (node: MemoryNode, amounts: readonly number[]): readonly number[] =>
+    amounts.map((by) => {
+      node.write(increment, element, by)
+      return readCounter(node.value.element(element)).total
+    })
+
+  it('adds like a new one', async () => {
+    await fc.assert(
+      fc.property(fc.array(fc.array(amount), { minLength: 3, maxLength: 4 }), (lives) => {
+        const [adder, deleter] = [new MemoryNode('a'), new MemoryNode('b')]
+        for (const amounts of lives) {
+          expect(sumsOf(adder, amounts)).toEqual(sumsOf(new MemoryNode('new'), amounts))
+          deleter.take(adder.value.element(element).shards)
+          adder.take(deleter.write(deleteAll))
+        }
+      }),
+      { numRuns: depth(30, 1_000) },
+    )
+  })
+
+  it('keeps the deleted counts on a node that gets a later addition before the delete', () => {
+    const [adder, deleter, third] = [new MemoryNode('a'), new MemoryNode('b'), new MemoryNode('c')]
+    const before = [...adder.write(increment, element, 1 / 3), ...deleter.write(increment, element, 5)]
+    for (const node of [deleter, third]) node.take(before)
+    adder.take(deleter.write(deleteAll))
+    // A real node ignores the touch of a version that it lacks.
+    third.take(adder.write(increment, element, 1000).filter(({ renews }) => renews === undefined))
+    expect(readCounter(third.value.element(element)).total).toBeCloseTo(1005 + 1 / 3, 10)
+  })
+})
+
+it.each([
+  [[123456789.5, 0.00000015], [0.1], 0.1],
+  [[1000, 0.1 + 0.2, 1 / 3], [999999.99, 9000000, -9999999.99], 0],
+  [[9e15], [0.25], 0.25],
+])('after another node has reset the sum of %j, that of %j is %d', (history, amounts, sum) => {
+  const [a, b] = cluster(['a', 'b'] as const)
+  for (const by of history) a.change(add(by))
+  deliverAll(a, b)
+  b.change(set('0'))
+  deliverAll(a, b)
+  for (const by of amounts) a.change(add(by))
+  deliverAll(a, b)
+  expect([total(a), total(b)]).toEqual([sum, sum])
 })
 
 it('a score adds binary floats, as in Redis', () => {

@@ -5,7 +5,7 @@
  */
 
 import { type Counter, readCounter } from '../counter.ts'
-import { type Dot, encodeShard, type Position, type ResetContext } from '../counter-shard.ts'
+import { type Dot, encodeShard, type Position, positionAt, type ResetContext } from '../counter-shard.ts'
 import { type RunShard, restOf } from '../shard-list.ts'
 import { elementSum } from '../sums.ts'
 import type { Transaction } from '../transaction.ts'
@@ -117,8 +117,8 @@ function compactedContext(
   const terms = [former?.sum ?? 0]
   let isThere = former?.isThere ?? false
   const positions = new Map<string, Position>()
-  const keep = (run: string, { at, count }: Dot, isGone: boolean): void => {
-    positions.set(run, { at, count, isGone, reset: resets.get(run) })
+  const keep = (run: string, dot: Dot, isGone: boolean): void => {
+    positions.set(run, positionAt(dot, isGone, resets.get(run)))
   }
   const runs = new Set(shards.map(({ run }) => run))
   const endedShards = new Set(ended)
@@ -130,7 +130,7 @@ function compactedContext(
     if (endedShards.has(one)) {
       terms.push(restOf(one, position))
       isThere ||= shard.at > (position?.at ?? 0)
-      keep(run, { at: Math.max(shard.at, shard.since), count: shard.count }, false)
+      keep(run, { ...shard, at: Math.max(shard.at, shard.since) }, false)
     } else if (position !== undefined) keep(run, position, false)
   }
   const sum = elementSum(shards[0]?.key ?? '', terms)
