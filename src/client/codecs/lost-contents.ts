@@ -7,7 +7,10 @@ const OPAQUE_KINDS = new Set(['Map', 'Set', 'WeakMap', 'WeakSet', 'Promise', 'Er
 /** These are complete even without fields. JSON unwraps a boxed primitive. */
 const PLAIN_KINDS = new Set(['Object', 'Array', 'Number', 'String', 'Boolean'])
 
-const hasOwnField = Object.prototype.hasOwnProperty
+/** With more text than this for each object found so far, the next one may be a table with hundreds of fields. */
+const RECORD_CHARS_MAX = 2_000
+/** Arrays that are nested more deeply are left to `locate`. */
+const DEPTH_MAX = 64
 
 export interface LostContents {
   readonly object: object
@@ -19,9 +22,8 @@ export interface LostContents {
 export function hidesContents(object: object): boolean {
   const kind = kindOf(object)
   if (PLAIN_KINDS.has(kind)) return false
-  return (
-    ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || isOpaqueSubclass(object) || Object.keys(object).length === 0
-  )
+  const isOpaque = ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || isOpaqueSubclass(object)
+  return isOpaque || Object.keys(object).length === 0
 }
 
 /** A subclass can have its own `Symbol.toStringTag`. The prototype of errors has none. */
@@ -37,37 +39,80 @@ function isOpaqueSubclass(object: object): boolean {
  * `toJSON` again. The text alone is not enough, because an error with a `code` looks like any other object.
  */
 export function lostContentsOf(value: unknown, text: string): LostContents | undefined {
-  // Each such object leaves a brace. Tracking paths is several times slower than the search, so it comes last.
-  const isSuspect = typeof value === 'object' && value !== null && text.includes('{') && mayLoseContents(value, text)
-  return isSuspect ? locate(value) : undefined
+  // Tracking paths is several times slower than the search, so it comes last.
+  return isObject(value) && mayLoseContents(value, text) ? locate(value) : undefined
 }
 
-function mayLoseContents(value: object, text: string): boolean {
-  const isFlat = !text.includes('{', 1)
-  const pending = [jsonFormOf(value, '')]
-  for (let visited = 0; pending.length > 0; visited++) {
+interface Search {
+  /** The objects found so far, without arrays. */
+  readonly found: Fields[]
+  /** The most objects that the value can have: each opens a brace in the text. */
+  foundMax: number
+}
+
+/** Searches breadth first, and stops once it has found all objects. It thus skips the fields of the innermost ones. */
+function mayLoseContents(value: Fields, text: string): boolean {
+  const braces = countBraces(text)
+  if (braces === 0) return false
+  const form = jsonFormOf(value, '')
+  if (!isObject(form)) return false
+  const isFlat = braces === 1 && text[0] === '{'
+  if (isFlat) return isLost(form)
+  const found: Fields[] = []
+  const search: Search = { found, foundMax: braces }
+  if (visit(search, form, 0)) return true
+  for (let index = 0; index < found.length && found.length < search.foundMax; index++) {
     // A `toJSON` that depends on state can lead this search into a cycle that the text does not have.
-    if (visited > text.length) return true
-    const object = pending.pop()
-    if (!isObject(object)) continue
-    if (isLost(object)) return true
-    if (!isFlat) addInnerObjects(object, pending)
+    if (index > text.length) return true
+    const object = found[index] as Fields
+    const mayBeTable = text.length > RECORD_CHARS_MAX * found.length
+    if (visitAll(search, mayBeTable ? valuesByName(object) : Object.values(object), object, 0)) return true
   }
   return false
 }
 
-/** With `for … of` and `Object.hasOwn`, the search takes twice as long. */
-function addInnerObjects(object: Fields, pending: unknown[]): void {
-  if (Array.isArray(object)) {
-    for (let index = 0; index < object.length; index++) {
-      if (isObject(object[index])) pending.push(jsonFormOf(object[index], index))
+function countBraces(text: string): number {
+  let count = 0
+  for (let at = text.indexOf('{'); at >= 0; at = text.indexOf('{', at + 1)) count++
+  return count
+}
+
+/**
+ * V8 keeps many fields in a hash table, for which `Object.values` takes twice as long as this. A `for … in` is no
+ * alternative: after one such table, it stays several times slower for all objects.
+ */
+function valuesByName(object: Fields): readonly unknown[] {
+  return Object.keys(object).map((name) => object[name])
+}
+
+/** Visits the items of an array, or the field values of an `owner`. Returns whether contents may be lost. */
+function visitAll(search: Search, values: readonly unknown[], owner: Fields | undefined, depth: number): boolean {
+  let names: readonly string[] | undefined
+  for (let index = 0; index < values.length; index++) {
+    let form = values[index]
+    if (!isObject(form)) continue
+    if (form.toJSON !== undefined) {
+      names ??= owner && Object.keys(owner)
+      form = jsonFormOf(form, names?.[index] ?? index)
     }
-    return
+    if (isObject(form) && visit(search, form, depth)) return true
   }
-  for (const name in object) {
-    const field = object[name]
-    if (isObject(field) && hasOwnField.call(object, name)) pending.push(jsonFormOf(field, name))
-  }
+  return false
+}
+
+function visit(search: Search, form: Fields, depth: number): boolean {
+  if (Array.isArray(form)) return depth > DEPTH_MAX || visitAll(search, form, undefined, depth + 1)
+  search.found.push(form)
+  if (isOrdinary(form)) return false
+  // It may have no brace, like a boxed primitive, so the search must not end early.
+  search.foundMax = Number.POSITIVE_INFINITY
+  return hidesContents(form)
+}
+
+/** An object literal or an instance of a user's class. The result of `JSON.rawJSON` has no constructor. */
+function isOrdinary(object: object): boolean {
+  const type = object.constructor
+  return type === Object || (type !== undefined && Object.prototype.toString.call(object) === '[object Object]')
 }
 
 /** The `toJSON` of a `Buffer` does not count, because its result is not read back as bytes. That of a date is slow. */
@@ -78,7 +123,8 @@ function jsonFormOf(object: { readonly toJSON?: unknown }, key: string | number)
 }
 
 function isLost(object: object): boolean {
-  return !Array.isArray(object) && object.constructor !== Object && hidesContents(object)
+  const isPlain = Array.isArray(object) || isOrdinary(object)
+  return !isPlain && hidesContents(object)
 }
 
 function locate(value: unknown): LostContents | undefined {
