@@ -55,8 +55,8 @@ it('reads and resets a count that has more digits than a double', async () => {
   for (const history of [1 / 3, 1000]) {
     await map.add('sum', history, { ack: 'all' })
     await old.delete('long', { ack: 'all' })
-    expect(await map.add('sum', 0.00000015, { ack: 'all' })).toBe(0.00000015)
-    expect(await old.map('long').get('sum')).toBeCloseTo(0.00000015, 12)
+    expect(await map.add('sum', 1 / 7, { ack: 'all' })).toBe(1 / 7)
+    expect(await old.map('long').get('sum')).toBeCloseTo(1 / 7, 12)
   }
 })
 
