@@ -30,10 +30,11 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionDrain } from './session-drain.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
+import { supersededExpiries } from './superseded-expiries.ts'
 import { type Execution, Transaction } from './transaction.ts'
 import { checkLimits, rewritingChangesOf, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
-import { arePredicted, estimateSize } from './transaction-size.ts'
+import { estimateSize } from './transaction-size.ts'
 import { checkRoomForElements, checkSize, turnWeightMax } from './write-parts.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
@@ -74,6 +75,8 @@ export interface CommandDefinition {
   readonly keys?: readonly [first: number, last: number, step: number]
   /** Throws if the command must not be queued after `MULTI`, which discards the whole transaction. */
   checkQueued?(session: RespSession, args: Args): void
+  /** For a script, all changes that it may make in this database. `EXEC` needs them before it runs. */
+  possibleChanges?(session: RespSession, args: Args, keys: Keyspace): readonly Change[]
   /** Runs the command. An error that it throws becomes the reply. */
   run(session: RespSession, args: Args): void
 }
@@ -560,19 +563,17 @@ export class RespSession implements Subscriber, Holder {
     const written = writes.flatMap(({ keys }) => keys)
     try {
       if (!written.every((key) => mayWrite(this.rights, key))) throw notAllowed('writing one of these keys')
-      this.execution = this.#admitWrites(writes, incremented)
+      const superseded = supersededExpiries(commands, writes, this.shared.api.reads.nowMs())
+      const needed = writes.filter(({ args }) => !superseded.has(args))
+      this.execution = { ...this.#admitWrites(needed), incremented, supersededExpiries: superseded, rewriteBytes: 0 }
     } catch (cause) {
       throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(cause)}`, { cause })
     }
     try {
       const { execution } = this
-      const predicted = arePredicted(commands)
       this.writer.array(commands.length)
       execution.batch.run(() => {
-        for (const [at, { args }] of commands.entries()) {
-          execution.isCommandPredicted = predicted[at] === true
-          this.#runCommand(args, false)
-        }
+        for (const { args } of commands) this.#runCommand(args, false)
         // The last commands may still be in an open batch, which belongs to the transaction too.
         this.writes.end()
       })
@@ -582,7 +583,7 @@ export class RespSession implements Subscriber, Holder {
   }
 
   /** Throws if the node might refuse one of the writes of a transaction, or lacks the memory to make them in one turn. */
-  #admitWrites(writes: readonly PlannedWrite[], incremented: Execution['incremented']): Execution {
+  #admitWrites(writes: readonly PlannedWrite[]): Pick<Execution, 'batch' | 'prefersMarkers'> {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
     const namedWeight = weighNamedElements(writes)
@@ -595,12 +596,15 @@ export class RespSession implements Subscriber, Holder {
       weight += copied
       checkRoomForElements(weight, budget)
     }
-    const size = estimateSize(writes, api.reads, prefersMarkers)
-    checkSize(size)
+    const changesOf = ({ name, args, source }: PlannedWrite): readonly Change[] | undefined =>
+      this.#commands.get(name)?.possibleChanges?.(this, args, source)
+    const estimate = estimateSize(writes, api.reads, { prefersMarkers, changesOf })
+    checkSize(estimate.size)
+    checkRoomForElements(weight + estimate.unnamedWeight, budget)
     const batch = api.admitBatch(planOf(writes, api.reads))
     const repeatedBytes = repeatedBytesOf(writes, api.reads)
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
-    return { batch, incremented, prefersMarkers, rewriteBytes: 0, size, isCommandPredicted: true }
+    return { batch, prefersMarkers }
   }
 
   /** Throws unless this turn has room to change additional elements of this total weight. */

@@ -2,7 +2,6 @@
 
 import { type EntryHead, type LiveEntry, withoutValue } from '../core/model/entry.ts'
 import { ValueSlab } from '../core/store/table/value-slab.ts'
-import type { SizeEstimate } from '../core/values/size-estimate.ts'
 import type { Batch } from '../host/batch.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
@@ -33,10 +32,8 @@ export interface Execution {
   readonly prefersMarkers: boolean
   /** The memory for the elements that it has rewritten so far. */
   rewriteBytes: number
-  /** The entries of its predictable commands, and of the others that have run so far. */
-  readonly size: SizeEstimate
-  /** Whether `size` already includes the running command. */
-  isCommandPredicted: boolean
+  /** The arguments of its commands whose expiry a later one replaces. */
+  readonly supersededExpiries: ReadonlySet<Args>
 }
 
 export class Transaction {

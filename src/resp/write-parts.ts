@@ -29,8 +29,8 @@ export function checkChangeCount(elements: number): void {
 }
 
 /** Throws if the writes would not fit into one log record. */
-export function checkSize({ isTooLarge }: SizeEstimate): void {
-  if (isTooLarge) throw tooLarge()
+export function checkSize(estimate: SizeEstimate): void {
+  if (estimate.total().isTooLarge) throw tooLarge()
 }
 
 function tooLarge(): SizeRefusal {

@@ -102,14 +102,72 @@ describe('a transaction', () => {
     expect((await exec(node.redisUrl, commands)).at(-1)).toBe(1)
   })
 
-  it('keeps the room of its other commands if a script or a store exceeds the rest', async () => {
+  it.each([
+    [['zunionstore', 'copy', '1', 'source']],
+    [['zrangestore', 'copy', 'source', '0', '-1']],
+    [['zpopmin', 'source', '3000']],
+    [['zremrangebyscore', 'source', '-inf', '+inf']],
+    [['zremrangebyrank', 'source', '0', '-1']],
+    [['spop', 'set', '3000']],
+    [['sinterstore', 'copy', 'set']],
+  ])('is refused as a whole if %j exceeds the rest', async (command) => {
     const node = await startRedisNode(ROOMY)
-    await redis(node.redisUrl).zadd('source', ...range(3_000).flatMap((at) => [at, String(at).padEnd(900, 'x')]))
-    const commands = [['zunionstore', 'copy', '1', 'source'], ...range(16).map((at) => ['set', `k${at}`, MIB])]
-    expect(await exec(node.redisUrl, commands)).toEqual([
-      expect.stringMatching(TOO_LARGE),
-      ...range(16).map(() => 'OK'),
+    const names = range(3_000).map((at) => String(at).padEnd(900, 'x'))
+    await redis(node.redisUrl).zadd('source', ...names.flatMap((name, at) => [at, name]))
+    await redis(node.redisUrl).sadd('set', names)
+    const commands = [command, ...range(16).map((at) => ['set', `k${at}`, MIB])]
+    await expect(exec(node.redisUrl, commands)).rejects.toThrow(TOO_LARGE)
+    expect(await node.count()).toBe(2)
+  })
+
+  it('is refused as a whole if a marker must take the expiry from its new fields', async () => {
+    const node = await startRedisNode(ROOMY)
+    await exec(node.redisUrl, [
+      ['sadd', 'k', 'first'],
+      ['expire', 'k', '600'],
     ])
+    const names = range(10_000).map((at) => String(at).padEnd(900, 'x'))
+    await expect(
+      exec(node.redisUrl, [
+        ['sadd', 'k', ...names],
+        ['expire', 'k', '900'],
+      ]),
+    ).rejects.toThrow(TOO_LARGE)
+    expect(await redis(node.redisUrl).scard('k')).toBe(1)
+  })
+
+  it.each<[string, string[][]]>([
+    ['an intersection', [['zinterstore', 'few', '2', 'all', 'odd']]],
+    ['a difference', [['zdiffstore', 'few', '2', 'all', 'all']]],
+    [
+      'the best',
+      [
+        ['zadd', 'all', '1e9', 'new'],
+        ['zrangestore', 'few', 'all', '0', '9', 'rev'],
+      ],
+    ],
+    [
+      'a window',
+      range(2_000).flatMap((at) => [
+        ['zadd', 'all', `${at}`, `n${at}`],
+        ['zremrangebyscore', 'all', '0', '99'],
+      ]),
+    ],
+    [
+      'a trim',
+      range(2_000).flatMap((at) => [
+        ['zadd', 'all', `${at}`, `n${at}`],
+        ['zremrangebyrank', 'all', '0', '-20001'],
+      ]),
+    ],
+    ['pops', range(2_000).map(() => ['zpopmin', 'all'])],
+  ])('takes %s from a sorted set that it could not rewrite', async (_, commands) => {
+    const node = await startRedisNode(ROOMY)
+    const client = redis(node.redisUrl)
+    for (const part of range(4))
+      await client.zadd('all', ...range(5_000).flatMap((at) => [at, `${part}/${at}`.padEnd(900, 'x')]))
+    await client.zadd('odd', 1, '0/1'.padEnd(900, 'x'))
+    expect((await exec(node.redisUrl, commands)).filter((reply) => typeof reply === 'string')).toEqual([])
   })
 })
 

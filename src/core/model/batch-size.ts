@@ -22,6 +22,14 @@ export class BatchSize {
   #entries = 0
   #bytes = 0
 
+  get entries(): number {
+    return this.#entries
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get isTooLarge(): boolean {
     return this.#entries > BATCH_ENTRIES_MAX || this.#bytes > BATCH_ENTRY_BYTES_MAX
   }
@@ -36,6 +44,13 @@ export class BatchSize {
   addChange(change: EntryChange): void {
     const valueBytes = change.kind === 'put' || change.kind === 'putUntil' ? change.value.length : 0
     this.add(1, utf8Length(change.key) + valueBytes)
+  }
+
+  copy(): BatchSize {
+    const copy = new BatchSize()
+    copy.#entries = this.#entries
+    copy.#bytes = this.#bytes
+    return copy
   }
 
   clear(): void {

@@ -1,29 +1,20 @@
 /**
- * Predicts the entries of a batch that consists of several writes, before the first one is applied. Nothing is rolled
- * back, so a batch that would exceed the limits of `model/batch-size.ts` must be refused at this point. In doubt, the
- * estimate is too high.
+ * An upper bound for the entries of a batch that consists of several writes, before the first one is applied. Nothing is
+ * rolled back, so a batch that might exceed the limits of `model/batch-size.ts` must be refused at this point.
  */
 
 import { BatchSize } from '../model/batch-size.ts'
-import { elementKeyOf, toElement } from '../model/hidden-key.ts'
-import { utf8Length } from '../model/key.ts'
+import { toElement } from '../model/hidden-key.ts'
+import { KEY_BYTES_MAX, utf8Length } from '../model/key.ts'
 import { type Change, newValueOf } from '../model/write-request.ts'
-import type { ElementEntries } from './counter.ts'
 import type { RewriteCost } from './rewrite-cost.ts'
-import { LISTED_ROWS_MAX } from './rows/families.ts'
 import type { ValueIndexes } from './rows/value-indexes.ts'
-import { shardOfRun } from './shard-list.ts'
 import type { Writer } from './transaction.ts'
 import { collectionOf, type Value } from './value.ts'
+import { ValueEstimate } from './value-estimate.ts'
 
-/** What a shard, a marker or a request adds to the key of its element: the name of a run, and a few numbers. */
-const SHARD_BYTES = 64
-/** A reset also lists the counts that it cancels. */
-const RESET_BYTES = 128
-/** The rule `renewal`: one request may give each entry the expiry, and the next one moves it from them to a marker. */
-const REWRITING_RENEWALS = 2
-
-type ElementChange = Extract<Change, { element: string }>
+/** The search for the longest names of a batch reads at most this many. */
+const MEASURED_NAMES_MAX = 1_000_000
 
 interface Values {
   readonly indexes: ValueIndexes
@@ -31,51 +22,58 @@ interface Values {
   at(key: string): Value
 }
 
-/** What the batch has done to one merged value so far. */
-interface Written {
-  /** The size of the key of each entry that is not stored yet. It stops growing once these alone make the value large. */
-  readonly keyBytes: Map<string, number>
-  /** The elements whose stored entry it has removed. */
-  readonly removed: Set<string>
-  /** The latest consecutive requests for an expiry that found enough entries for a marker. */
-  renewals: number
-  /** The number and the size of all elements that it has put or incremented. */
-  entries: number
-  bytes: number
-  /** The stored entries are gone. */
-  isCleared: boolean
-}
-
 export class SizeEstimate {
   readonly #size = new BatchSize()
   readonly #values: Values
-  readonly #node: Writer['node']
-  readonly #run: Writer['run']
+  readonly #writer: Pick<Writer, 'node' | 'run'>
   readonly #prefersMarkers: boolean
-  readonly #written = new Map<string, Written>()
+  readonly #merged = new Map<string, ValueEstimate>()
 
-  constructor(values: Values, { node, run }: Pick<Writer, 'node' | 'run'>, prefersMarkers: boolean) {
+  constructor(values: Values, writer: Pick<Writer, 'node' | 'run'>, prefersMarkers: boolean) {
     this.#values = values
-    this.#node = node
-    this.#run = run
+    this.#writer = writer
     this.#prefersMarkers = prefersMarkers
   }
 
-  get isTooLarge(): boolean {
+  /** Whether no further write needs to be added, because the batch will be refused anyway. */
+  get isAlreadyTooLarge(): boolean {
     return this.#size.isTooLarge
   }
 
-  /** Adds the changes of one write. */
-  addWrite(changes: Iterable<Change>): void {
-    let shrunkKey: string | undefined
+  /** Names that are not known count as the longest possible. Only if that does not fit, it reads the stored ones. */
+  total(): BatchSize {
+    const roughly = this.#withUnknownNames(0)
+    return roughly.isTooLarge && !this.isAlreadyTooLarge ? this.#withUnknownNames(MEASURED_NAMES_MAX) : roughly
+  }
+
+  /** Adds the changes of one write. `isCertain` is false if the write may be skipped, or make only some of them. */
+  addWrite(changes: Iterable<Change>, isCertain = true): void {
+    const shrunk = new Set<ValueEstimate>()
     for (const change of changes) {
-      if ('element' in change) this.#addElement(change)
-      else this.#addWhole(change)
-      // The rule `trace`.
-      if (change.kind !== 'removeElement' || change.key === shrunkKey) continue
-      shrunkKey = change.key
-      this.#size.add(1, utf8Length(shrunkKey) + SHARD_BYTES)
+      if (this.isAlreadyTooLarge) return
+      if (change.kind === 'removeElement') {
+        const value = this.#estimateOf(change.key)
+        value.remove(change.element, isCertain)
+        shrunk.add(value)
+      } else if ('element' in change) this.#estimateOf(change.key).write(change, isCertain)
+      else this.#addWhole(change, isCertain)
     }
+    for (const value of shrunk) value.endRemovals()
+  }
+
+  /** Adds a write that removes up to `count` elements whose names are not known yet. */
+  addRemovals(key: string, count: number): void {
+    const value = this.#estimateOf(key)
+    value.removeUnknown(count)
+    value.endRemovals()
+  }
+
+  /** Adds a touch that is made only if the value has no expiry. */
+  addFirstExpiry(key: string): void {
+    const value = this.#merged.get(key)
+    if (value?.hasExpiry === true) return
+    this.#addWhole({ kind: 'touch', key, ttlMs: 1 }, false)
+    this.#merged.get(key)?.noteExpiry()
   }
 
   /** Adds the bytes of a value that is not known yet. */
@@ -83,122 +81,51 @@ export class SizeEstimate {
     this.#size.add(0, bytes)
   }
 
-  /** Adds a put of each element of `source` to the value at `key`, which the batch has just deleted. */
+  /** Adds a possible put of each element of `source` to the value at `key`. */
   addCopy(source: string, key: string): void {
-    const written = this.#written.get(source)
-    if (written !== undefined) {
-      const { entries, keyBytes } = written
-      const bytes = written.bytes + entries * Math.max(0, utf8Length(key) - utf8Length(source))
-      this.#size.add(entries, bytes)
-      this.#written.set(key, { ...nothingWritten(), keyBytes: new Map(keyBytes), entries, bytes, isCleared: true })
-    }
-    if (!this.#isStored(source)) return
-    const collection = collectionOf(this.#values.at(source))
+    if (source !== key) this.addWrite(this.#copiesOf(source, key), false)
+  }
+
+  *#copiesOf(source: string, key: string): Iterable<Change> {
+    const { stored, written } = this.#estimateOf(source)
+    for (const change of written) yield { ...change, key }
+    const collection = stored && collectionOf(stored)
     if (collection === undefined) return
     for (const [name, content] of collection.list()) {
       const element = toElement(collection.type, name)
-      if (typeof content === 'number') this.#addElement({ kind: 'add', key, element, by: content })
-      else this.#addElement({ kind: 'putElement', key, element, value: content })
+      if (typeof content === 'number') yield { kind: 'add', key, element, by: content }
+      else yield { kind: 'putElement', key, element, value: content }
     }
   }
 
-  #addElement(change: ElementChange): void {
-    const { kind, key, element } = change
-    const keyBytes = utf8Length(elementKeyOf(key, element))
-    const value = this.#isStored(key) ? this.#values.at(key) : undefined
-    const stored = value?.element(element)
-    const shardsBytes = stored?.shards.reduce((sum, shard) => sum + shard.value.length, 0) ?? 0
-    const needsReset = kind !== 'add' && shardsBytes > 0
-    const removesOnlyCounts = kind === 'removeElement' && needsReset && stored?.entry === undefined
-    if (needsReset) this.#size.add(1, keyBytes + RESET_BYTES + shardsBytes)
-    const bytes = keyBytes + (kind === 'add' ? SHARD_BYTES : (newValueOf(change)?.length ?? 0))
-    if (!removesOnlyCounts) this.#size.add(1, bytes)
-    const written = this.#writtenAt(key)
-    if (kind === 'add' || needsReset) this.#noteShard(written, element, stored, keyBytes)
-    if (kind === 'removeElement') {
-      written.keyBytes.delete(`entry ${element}`)
-      if (stored?.entry !== undefined) written.removed.add(element)
-      return
+  #addWhole(change: Change, isCertain: boolean): void {
+    const { key } = change
+    this.#size.add(1, utf8Length(key) + (newValueOf(change)?.length ?? 0))
+    if (!this.#merged.has(key) && !this.#values.indexes.families.has(key)) return
+    const value = this.#estimateOf(key)
+    if (change.kind === 'touch') value.touch(change.ttlMs !== undefined, isCertain)
+    else value.clear(change.kind === 'put', isCertain)
+  }
+
+  #estimateOf(key: string): ValueEstimate {
+    return this.#merged.getOrInsertComputed(key, () => {
+      const { indexes, rewriteCost } = this.#values
+      const isStored = indexes.families.has(key) && !indexes.isPreparing(key)
+      const isClearedByMarker = isStored && this.#prefersMarkers && rewriteCost.isWorthMarker(key)
+      const stored = isStored ? this.#values.at(key) : undefined
+      return new ValueEstimate(key, stored, { ...this.#writer, size: this.#size, isClearedByMarker })
+    })
+  }
+
+  #withUnknownNames(namesMax: number): BatchSize {
+    const size = this.#size.copy()
+    let namesLeft = namesMax
+    for (const value of this.#merged.values()) {
+      if (value.unknownRemovals === 0) continue
+      const isMeasured = value.storedSize <= namesLeft
+      if (isMeasured) namesLeft -= value.storedSize
+      value.addUnknownRemovalsTo(size, isMeasured ? value.longestKeyBytes() : KEY_BYTES_MAX)
     }
-    written.entries++
-    written.bytes += bytes
-    if (kind === 'add') return
-    if (stored?.entry === undefined) this.#noteNew(written, `entry ${element}`, keyBytes)
-    else written.removed.delete(element)
+    return size
   }
-
-  #noteShard(written: Written, element: string, stored: ElementEntries | undefined, keyBytes: number): void {
-    const isStored = shardOfRun(stored?.shards ?? [], this.#run) !== undefined
-    if (!isStored) this.#noteNew(written, `shard ${element}`, keyBytes + this.#run.length)
-  }
-
-  #noteNew(written: Written, name: string, keyBytes: number): void {
-    if (written.keyBytes.has(name) || this.#node.isLarge(written.keyBytes.size)) return
-    written.keyBytes.set(name, keyBytes)
-    // A request with a condition may have been skipped, so that a later one does its rewrite.
-    if (written.renewals >= REWRITING_RENEWALS) this.#size.add(1, keyBytes)
-  }
-
-  #addWhole(change: Change): void {
-    const { kind, key } = change
-    const keyBytes = utf8Length(key)
-    this.#size.add(1, keyBytes + (newValueOf(change)?.length ?? 0))
-    const isStored = this.#isStored(key)
-    if (!isStored && !this.#written.has(key)) return
-    const written = this.#writtenAt(key)
-    const clears = kind !== 'touch'
-    this.#size.add(1, keyBytes + SHARD_BYTES)
-    const usesMarker = kind === 'touch' && this.#expiresByMarker(key, written, change.ttlMs)
-    written.renewals = usesMarker ? written.renewals + 1 : 0
-    if (written.renewals > REWRITING_RENEWALS) {
-      this.#addMarkers(key)
-      return
-    }
-    if (this.#node.isLarge(written.keyBytes.size)) this.#addMarkers(key)
-    else for (const bytes of written.keyBytes.values()) this.#size.add(1, bytes)
-    if (isStored) this.#addStored(key, clears)
-    if (clears) this.#written.set(key, { ...nothingWritten(), isCleared: true })
-  }
-
-  /** Whether `lifecycle.ts` stores this expiry in a marker, provided that the value already has an expiry. */
-  #expiresByMarker(key: string, { keyBytes, removed }: Written, ttlMs: number | undefined): boolean {
-    const value = this.#isStored(key) ? this.#values.at(key) : undefined
-    if (value?.markers.expiry !== undefined) return true
-    const entries = (value?.size ?? 0) + keyBytes.size - removed.size
-    return this.#node.isLarge(entries) || (ttlMs !== undefined && entries > LISTED_ROWS_MAX)
-  }
-
-  #addMarkers(key: string): void {
-    this.#size.add(2, 2 * (utf8Length(key) + RESET_BYTES))
-  }
-
-  #addStored(key: string, clears: boolean): void {
-    const { rewriteCost } = this.#values
-    const usesMarker = clears && this.#prefersMarkers && rewriteCost.isWorthMarker(key)
-    const { entries, keyBytes } = rewriteCost.extentOf(key)
-    if (usesMarker || entries === 0) this.#addMarkers(key)
-    else this.#size.add(entries, keyBytes + (clears ? this.#resetBytesOf(key) : 0))
-  }
-
-  #resetBytesOf(key: string): number {
-    const value = this.#values.at(key)
-    if (!value.hasShards) return 0
-    let shards = 0
-    for (const element of value.elements()) shards += value.element(element).shards.length
-    return shards * RESET_BYTES
-  }
-
-  /** Whether the key has a merged value from before the batch, which can be read now. */
-  #isStored(key: string): boolean {
-    const { indexes } = this.#values
-    return indexes.families.has(key) && !indexes.isPreparing(key) && this.#written.get(key)?.isCleared !== true
-  }
-
-  #writtenAt(key: string): Written {
-    return this.#written.getOrInsertComputed(key, nothingWritten)
-  }
-}
-
-function nothingWritten(): Written {
-  return { keyBytes: new Map(), removed: new Set(), renewals: 0, entries: 0, bytes: 0, isCleared: false }
 }

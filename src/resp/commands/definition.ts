@@ -48,6 +48,9 @@ export function removing(arity: number, run: CommandDefinition['run']): CommandD
   return { arity, flags: ['write', 'fast'], keys: ONE_KEY, run }
 }
 
+/** Stands for a number that is not known yet. No other has a longer text. */
+export const LONGEST_NUMBER: Buffer = Buffer.from('-0.0000012345678901234567')
+
 /** The argument at `index`, or an empty buffer if there is none. */
 export function at(args: Args, index: number): Buffer {
   return args[index] ?? EMPTY

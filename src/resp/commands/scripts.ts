@@ -4,16 +4,17 @@
  * might read and write values in a way that would not be atomic.
  */
 
+import type { Change } from '../../core/model/write-request.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { warnOfUnknownScript } from '../unknown-scripts.ts'
 import { unknownSubcommand } from './connection.ts'
-import { add } from './counters.ts'
-import { at, integerAt, optionAt, type Script } from './definition.ts'
+import { add, COUNTER } from './counters.ts'
+import { at, integerAt, LONGEST_NUMBER, optionAt, type Script, toInteger } from './definition.ts'
 import { LOCK_SCRIPTS, plainSpelling, SELECTING_SCRIPTS } from './lock-scripts.ts'
 import { RATE_LIMIT_SCRIPTS, throttle } from './rate-limit-scripts.ts'
-import { deleteTagged, flushTagged, invalidateTag } from './tag-scripts.ts'
+import { deleteTagged, flushesOf, flushTagged, invalidateTag } from './tag-scripts.ts'
 
 const REASON = 'this port runs only scripts that it knows, of some locks, rate limits and caches'
 /** How many variants of known scripts the port remembers. A client resends a forgotten one after `NOSCRIPT`. */
@@ -65,6 +66,13 @@ function running(
       if (script !== undefined && SELECTING_SCRIPTS.includes(script))
         throw new RespError('ERR a script that selects a database is not allowed inside MULTI. Send it before MULTI')
     },
+    possibleChanges(session, args, keys) {
+      const count = Math.max(0, toInteger(at(args, 2)) ?? 0)
+      const named = args.slice(3, 3 + count)
+      const others = args.slice(3 + count)
+      if (scriptOf(session, at(args, 1)) === flushTagged) return flushesOf(keys, others, named)
+      return named.flatMap((arg) => changesOfString(keys.find(arg), others))
+    },
     run(session, args) {
       const script = scriptOf(session, at(args, 1))
       if (script === undefined) throw new RespError(refusal)
@@ -75,6 +83,17 @@ function running(
       script(session, at(args, 3), args.slice(3 + count), args.slice(3, 3 + count))
     },
   }
+}
+
+/** Every other script increments a string, renews it, and replaces it by a number or an argument, at most once each. */
+function changesOfString(key: string | undefined, args: Args): readonly Change[] {
+  if (key === undefined) return []
+  const value = args.reduce((longest, arg) => (arg.length > longest.length ? arg : longest), LONGEST_NUMBER)
+  return [
+    { kind: 'add', key, element: COUNTER, by: 1, ttlMs: 1 },
+    { kind: 'touch', key },
+    { kind: 'put', key, value },
+  ]
 }
 
 /** An unknown hash needs no warning, because the client then sends the text. */

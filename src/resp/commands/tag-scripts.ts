@@ -6,6 +6,8 @@
 
 import { BATCH_ENTRIES_MAX } from '../../core/model/batch-size.ts'
 import type { Change } from '../../core/model/write-request.ts'
+import type { Element } from '../../core/values/collection.ts'
+import type { Keyspace } from '../keyspace.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
@@ -37,7 +39,7 @@ export function invalidateTag(session: RespSession, arg: Buffer, args: Args): vo
   const nextPart = (): readonly Change[] | undefined => {
     const members = collectionAt(session, tag, 'set')?.byName(0, PART_CHANGES)
     const entries = members?.map(([name]) => Buffer.from(prefix + name)) ?? []
-    return members && [...deletesOf(session, entries), ...removalsOf(session.keys.keyOf(tag), 'set', members)]
+    return members && [...deletesOf(session.keys, entries), ...removalsOf(session.keys.keyOf(tag), 'set', members)]
   }
   inWrites(session, 'values', nextPart, (writer) => {
     writer.array(2)
@@ -46,18 +48,29 @@ export function invalidateTag(session: RespSession, arg: Buffer, args: Args): vo
   })
 }
 
-/** Tags list their entries without the key prefix, which the first argument gives as a Lua pattern. */
 export function flushTagged(session: RespSession, _: Buffer, args: Args, entries: Args): void {
-  if (entries.length * args.length > BATCH_ENTRIES_MAX)
-    throw new RespError(`ERR one script removes at most ${BATCH_ENTRIES_MAX} entries from their tags`)
-  const prefix = at(args, 0).toString().replaceAll('%-', '-')
-  const members = entries.map((key) => [key.toString().replaceAll(prefix, ''), 0] as const)
+  const changes = flushesOf(session.keys, args, entries)
   const tags = args.slice(1).map((tag) => keyFor(session, tag, 'ranking'))
+  const members = membersOf(args, entries)
   session.reserveChanges(tags.reduce((sum, tag) => sum + weightOf(tag, members), 0))
-  const removals = tags.flatMap((tag) => removalsOf(tag, 'ranking', members))
-  session.write([...deletesOf(session, entries), ...removals], (writer) => writer.null())
+  session.write(changes, (writer) => writer.null())
 }
 
-function deletesOf({ keys }: RespSession, args: Args): readonly Change[] {
+/** The deletes of the entries, and their removals from the tags that follow the first argument. */
+export function flushesOf(keys: Keyspace, args: Args, entries: Args): readonly Change[] {
+  if (entries.length * args.length > BATCH_ENTRIES_MAX)
+    throw new RespError(`ERR one script removes at most ${BATCH_ENTRIES_MAX} entries from their tags`)
+  const members = membersOf(args, entries)
+  const removals = args.slice(1).flatMap((tag) => removalsOf(keys.keyOf(tag, true), 'ranking', members))
+  return [...deletesOf(keys, entries), ...removals]
+}
+
+/** Tags list their entries without the key prefix, which the first argument gives as a Lua pattern. */
+function membersOf(args: Args, entries: Args): readonly Element[] {
+  const prefix = at(args, 0).toString().replaceAll('%-', '-')
+  return entries.map((key) => [key.toString().replaceAll(prefix, ''), 0])
+}
+
+function deletesOf(keys: Keyspace, args: Args): readonly Change[] {
   return args.flatMap((arg) => keys.find(arg) ?? []).map((key) => ({ kind: 'delete', key }))
 }

@@ -1,7 +1,6 @@
 /** The estimate of a batch that renews an expiry many times is close to what the node then writes, and never lower. */
 
-import { expect, it, onTestFinished, vi } from 'vitest'
-import { BatchSize } from '../../../src/core/model/batch-size.ts'
+import { expect, it } from 'vitest'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { ReplicaBench } from '../replica-bench.ts'
@@ -15,11 +14,9 @@ const expire: Change = { kind: 'touch', key, ttlMs: 100_000 }
 const persist: Change = { kind: 'touch', key }
 
 function estimatedEntries(node: ReplicaBench, changes: readonly Change[]): number {
-  const additions = vi.spyOn(BatchSize.prototype, 'add')
-  onTestFinished(() => additions.mockRestore())
   const estimate = node.replica.values.estimateSize(false)
   for (const change of changes) estimate.addWrite([change])
-  return additions.mock.calls.reduce((sum, [entries]) => sum + entries, 0)
+  return estimate.total().entries
 }
 
 function writtenEntries(node: ReplicaBench, changes: readonly Change[]): number {
