@@ -7,7 +7,7 @@ import { type CollectionType, toElement, typeOf } from '../core/model/hidden-key
 import type { Change } from '../core/model/write-request.ts'
 import type { SizeEstimate } from '../core/values/size-estimate.ts'
 import type { HostReads } from '../host/host-api.ts'
-import { at, countAt, integerAt, LONGEST_NUMBER } from './commands/definition.ts'
+import { at, countAt, integerAt, LONGEST_NUMBER } from './arguments.ts'
 import { type RangeUnit, rangeOf, readRangeOptions } from './commands/sorted-ranges.ts'
 import { PossibleMembers } from './possible-members.ts'
 import type { Args } from './request-parser.ts'

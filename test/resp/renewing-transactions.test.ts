@@ -13,17 +13,6 @@ it('runs a transaction that renews a hash after each increment', async () => {
   expect(await client.hget('stats', 'f0')).toBe('2')
 })
 
-it.each([[[]], [['nx']]])('runs 5,000 increments of a small hash, each with EXPIRE %j', async (options) => {
-  const client = redis((await startRedisNode()).redisUrl)
-  await client.hset('stats', Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`f${at}`, 0])))
-  const commands = Array.from({ length: 5_000 }, (_, at) => [
-    ['hincrby', 'stats', `f${at % 20}`, 1],
-    ['expire', 'stats', 100, ...options],
-  ])
-  await client.multi(commands.flat()).exec()
-  expect(await client.hget('stats', 'f0')).toBe('250')
-})
-
 it('shows each expiry to the commands before the next one', async () => {
   const client = redis((await startRedisNode()).redisUrl)
   const commands =

@@ -1,5 +1,6 @@
 /** `CONFIG`. After `CONFIG SET` has replied OK, all of its settings are in effect. After an error, none has changed. */
 
+import { at, optionAt } from '../arguments.ts'
 import { DATABASES } from '../databases.ts'
 import { parseGlob } from '../glob.ts'
 import { parseEventClasses } from '../pubsub/key-notices.ts'
@@ -8,7 +9,6 @@ import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import type { RespShared } from '../resp-shared.ts'
 import { unknownSubcommand } from './connection.ts'
-import { at, optionAt } from './definition.ts'
 import { evictionPolicy, reportedPolicy, toMemoryBytes } from './memory-settings.ts'
 
 const NOTICES = 'notify-keyspace-events'

@@ -1,10 +1,11 @@
 /** Commands about the connection: the handshake, the login, and transactions. */
 
+import { at, optionAt, toInteger } from '../arguments.ts'
 import { execute, watch } from '../atomic-commands.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { ALL_KEYS, at, databaseAt, optionAt, toInteger } from './definition.ts'
+import { ALL_KEYS, databaseAt } from './definition.ts'
 
 const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?'

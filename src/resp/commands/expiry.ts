@@ -3,10 +3,11 @@
 import type { LiveEntry } from '../../core/model/entry.ts'
 import type { Change, Put } from '../../core/model/write-request.ts'
 import { TTL_MS_MAX } from '../../wire/encoding/limits.ts'
+import { at, integerAt, optionAt } from '../arguments.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { at, integerAt, optionAt, reading, removing } from './definition.ts'
+import { reading, removing } from './definition.ts'
 
 export const NO_KEY = -2
 export const NO_EXPIRY = -1

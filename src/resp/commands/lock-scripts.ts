@@ -6,12 +6,13 @@
 
 import { TTL_MS_MAX } from '../../wire/encoding/limits.ts'
 import { agreeOn, type Step } from '../agreed-steps.ts'
+import { at, integerAt, optionAt } from '../arguments.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { unpooledCopy } from '../unpooled.ts'
-import { at, copyOf, databaseAt, integerAt, optionAt, type Script } from './definition.ts'
+import { copyOf, databaseAt, type Script } from './definition.ts'
 import { expiryOf, NO_EXPIRY, ttlAt } from './expiry.ts'
 
 interface Lock {

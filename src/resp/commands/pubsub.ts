@@ -2,6 +2,7 @@
 
 import { notAllowed } from '../../access/rights.ts'
 import { CHANNELS_MAX, type ChannelKind } from '../../wire/peer/signal-content.ts'
+import { at, optionAt } from '../arguments.ts'
 import { parseGlob } from '../glob.ts'
 import { patternOf } from '../keyspace.ts'
 import { sizeOfNames } from '../pubsub/cluster-subscribers.ts'
@@ -11,7 +12,6 @@ import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { unknownSubcommand } from './connection.ts'
-import { at, optionAt } from './definition.ts'
 
 const TOO_MANY_NAMES =
   'ERR too many channels or patterns to fetch from the other nodes: list fewer, or send fewer calls at once'

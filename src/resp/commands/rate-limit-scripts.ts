@@ -5,12 +5,13 @@
 
 import type { LiveEntry } from '../../core/model/entry.ts'
 import type { Change } from '../../core/model/write-request.ts'
+import { at, floatAt, integerAt, optionAt, toInteger } from '../arguments.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { NOT_AN_INTEGER, RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { COUNTER, checkSum } from './counters.ts'
-import { at, copyOf, floatAt, integerAt, optionAt, type Script, toInteger } from './definition.ts'
+import { copyOf, type Script } from './definition.ts'
 import { keyFor } from './elements.ts'
 import { expiryOf, NO_EXPIRY, NO_KEY, ttlLeft } from './expiry.ts'
 

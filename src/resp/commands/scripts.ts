@@ -5,13 +5,14 @@
  */
 
 import type { Change } from '../../core/model/write-request.ts'
+import { at, integerAt, LONGEST_NUMBER, optionAt, toInteger } from '../arguments.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { warnOfUnknownScript } from '../unknown-scripts.ts'
 import { unknownSubcommand } from './connection.ts'
 import { add, COUNTER } from './counters.ts'
-import { at, integerAt, LONGEST_NUMBER, optionAt, type Script, toInteger } from './definition.ts'
+import type { Script } from './definition.ts'
 import { LOCK_SCRIPTS, plainSpelling, SELECTING_SCRIPTS } from './lock-scripts.ts'
 import { RATE_LIMIT_SCRIPTS, throttle } from './rate-limit-scripts.ts'
 import { deleteTagged, flushesOf, flushTagged, invalidateTag } from './tag-scripts.ts'

@@ -1,12 +1,12 @@
 /** Commands about the server, which clients send when they connect, and which administration tools use. */
 
+import { at, optionAt } from '../arguments.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { config } from './config.ts'
 import { unknownSubcommand } from './connection.ts'
-import { at, optionAt } from './definition.ts'
 import { bytesOf } from './elements.ts'
 import { info } from './server-report.ts'
 import { waitForNodes } from './wait.ts'

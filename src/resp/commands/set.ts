@@ -2,13 +2,14 @@
 
 import type { Change, Delete, Put } from '../../core/model/write-request.ts'
 import { agreeOn } from '../agreed-steps.ts'
+import { at, optionAt } from '../arguments.ts'
 import { runAtomically } from '../atomic-commands.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { COUNTER } from './counters.ts'
-import { at, copyOf, optionAt } from './definition.ts'
+import { copyOf } from './definition.ts'
 import { isExpiryOption, sameExpiry, ttlAt } from './expiry.ts'
 
 interface Options {

@@ -1,10 +1,11 @@
 /** The basic commands for strings and keys, such as `GET`, `SET` and `DEL`. */
 
 import type { Change, Put } from '../../core/model/write-request.ts'
+import { at, integerAt } from '../arguments.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { ALL_KEYS, at, copyOf, integerAt, ONE_KEY, PAIRS, reading, writing } from './definition.ts'
+import { ALL_KEYS, copyOf, ONE_KEY, PAIRS, reading, writing } from './definition.ts'
 import { typeNameOf } from './elements.ts'
 import { ttlAt } from './expiry.ts'
 import { create, set } from './set.ts'

@@ -4,11 +4,11 @@ import { type Ledger, OVERDUE_WRITE_BYTES } from '../../budget/ledger.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
 import type { WriteDone } from '../../host/host-api.ts'
+import { integerAt } from '../arguments.ts'
 import type { Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
-import { integerAt } from './definition.ts'
 
 export function waitForNodes(session: RespSession, args: Args): void {
   const { api, budget } = session.shared
