@@ -14,7 +14,7 @@ const CANDIDATES_MAX = 10_000
 
 type Caller = Pick<LeaseCall, 'name' | 'listener' | 'client'> & { readonly resumes?: ResumedLease }
 
-type Start = Pick<HostApi, 'isStarting' | 'afterStart'>
+type Start = Pick<HostApi, 'isStarting' | 'afterStart' | 'notReady'>
 
 export class Leases {
   readonly #step: (input: Input) => void
@@ -108,7 +108,11 @@ export class Leases {
       // The candidate has lost the lease, and has left the votes to its client.
       else if (kind === 'resign' && call.attempt !== undefined && !this.#isClosed) this.release(name, call.attempt)
     }
+    const start = this.#start
     return {
+      get trouble() {
+        return start.isStarting ? start.notReady : undefined
+      },
       resign: () => end('resign'),
       abandon: () => end('abandonLease'),
       save: (value): undefined => {

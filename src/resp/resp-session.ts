@@ -30,7 +30,6 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionDrain } from './session-drain.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
-import { supersededExpiries } from './superseded-expiries.ts'
 import { type Execution, Transaction } from './transaction.ts'
 import { checkLimits, rewritingChangesOf, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
@@ -563,9 +562,7 @@ export class RespSession implements Subscriber, Holder {
     const written = writes.flatMap(({ keys }) => keys)
     try {
       if (!written.every((key) => mayWrite(this.rights, key))) throw notAllowed('writing one of these keys')
-      const superseded = supersededExpiries(commands, writes, this.shared.api.reads.nowMs())
-      const needed = writes.filter(({ args }) => !superseded.has(args))
-      this.execution = { ...this.#admitWrites(needed), incremented, supersededExpiries: superseded, rewriteBytes: 0 }
+      this.execution = { ...this.#admitWrites(writes), incremented, rewriteBytes: 0 }
     } catch (cause) {
       throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(cause)}`, { cause })
     }

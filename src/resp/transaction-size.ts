@@ -9,7 +9,6 @@ import type { SizeEstimate } from '../core/values/size-estimate.ts'
 import type { HostReads } from '../host/host-api.ts'
 import { LONGEST_NUMBER, optionAt, toFloat, toInteger } from './arguments.ts'
 import { MemberForecast, READS_MEMBERS } from './member-forecast.ts'
-import { askedTtlMs } from './superseded-expiries.ts'
 import { addedElementsOf, REMOVES_ELEMENTS } from './transaction-limits.ts'
 import {
   CHANGES_EXPIRY,
@@ -20,6 +19,9 @@ import {
   stringSizesOf,
 } from './transaction-plan.ts'
 import { elementWeight } from './write-parts.ts'
+
+/** A time that is positive, and too short to overflow. */
+const VALID_TIME = /^[1-9]\d{0,12}$/
 
 const INCREMENTS = /^[hz]?(incr|decr)/
 const NO_BYTES = new Uint8Array(0)
@@ -167,4 +169,12 @@ function additionsOf(write: PlannedWrite, key: string): readonly Change[] | unde
 function contentOf({ args }: PlannedWrite, type: string, index: number): Uint8Array | undefined {
   if (type === 'map') return args[3 + 2 * index]
   return type === 'ranking' ? args.at(-2 - 2 * index) : undefined
+}
+
+/** The time to live that `EXPIRE` or a related command asks for, or `undefined` if the command is another one or may fail. */
+function askedTtlMs({ name, args }: PlannedWrite, nowMs: number): number | undefined {
+  const time = String(args[2])
+  if (!name.includes('expire') || !VALID_TIME.test(time)) return undefined
+  const givenMs = Number(time) * (name.startsWith('p') ? 1 : 1_000)
+  return name.endsWith('at') ? givenMs - nowMs : givenMs
 }

@@ -32,8 +32,6 @@ export interface Execution {
   readonly prefersMarkers: boolean
   /** The memory for the elements that it has rewritten so far. */
   rewriteBytes: number
-  /** The arguments of its commands whose expiry a later one replaces. */
-  readonly supersededExpiries: ReadonlySet<Args>
 }
 
 export class Transaction {

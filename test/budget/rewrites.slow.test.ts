@@ -114,11 +114,11 @@ describe('many small sets', () => {
     const { client, largestTurn } = await start()
     // A set with more members would be renewed by a marker, without rewriting them.
     const members = MEMBERS.slice(0, 60)
-    const expiries = Array.from({ length: 320 }, (_, at) => ['expire', 'new', 1_000 - at, 'lt'])
+    const expiries = Array.from({ length: 320 }, () => ['expire', 'new', 60])
     const replies = await client.multi([['sadd', 'new', ...members], ...expiries]).exec()
     expect(replies?.at(-1)?.[0]?.message).toMatch(/change them in parts/)
     expect(largestTurn()).toBeLessThan(12_000)
-    expect(await client.multi([['expire', 'new', 60]]).exec()).toEqual([[null, 1]])
+    expect(await client.multi(expiries.slice(0, 1)).exec()).toEqual([[null, 1]])
   })
 
   it('stay unchanged if one request would touch too many members', async () => {

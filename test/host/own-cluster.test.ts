@@ -5,7 +5,7 @@ import type { SimDisk } from '../../sim/disk/sim-disk.ts'
 import { FolderPlace } from '../../src/core/lifecycle/folder-place.ts'
 import type { Transport } from '../../src/core/ports.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
-import { command, DiskStage, put, START_ALONE, type Started, textOf } from './disk-stage.ts'
+import { command, DiskStage, NO_OP_EVENTS, put, START_ALONE, type Started, textOf } from './disk-stage.ts'
 
 const MERGE = { replica: { ...REPLICA_DEFAULTS, merge: true } }
 const ALL = ['a', 'b', 'c']
@@ -122,6 +122,20 @@ describe('a node without data', () => {
     const a = start('a', ['peers'], { transport: resolving(['a']) })
     await wait(5_500)
     expect(a.host.unready).toBeUndefined()
+  })
+
+  it('does not count the nodes of a shop against their hub', async () => {
+    const { stage, start, wait } = world()
+    const shops = ['s1', 's2'].map((name) => start(name, ['hub', 's1', 's2'], { address: '' }))
+    for (const { host } of shops)
+      stage.net.listen(host.name, (link) => {
+        const events = host.accept(link) ?? NO_OP_EVENTS
+        events.opened()
+        return events
+      })
+    await wait(20_000)
+    expect(shops.map(({ host }) => host.peering.links.count)).toEqual([1, 1])
+    expect(shops.map(serves)).toEqual([false, false])
   })
 
   it('joins a single member', async () => {
@@ -302,6 +316,36 @@ describe('two clusters', () => {
     expect(has(a, 'test')).toBe(false)
   })
 
+  it('stay apart although that founder has restarted, and its seed is an alias of a stopped member', async () => {
+    const { stage, start, stop, wait, write, trial } = world()
+    await trial('t')
+    const transport: Transport = { dial: (address, events) => stage.net.dial(address.replace('-alias', ''), events) }
+    const startMember = (name: string): Started => start(name, ['a-alias', 'b-alias'], { ...START_ALONE, transport })
+    const [first, b] = [startMember('a'), startMember('b')]
+    await wait(3_000)
+    await write(first, 'live')
+    for (const node of [b, first]) await stop(node)
+    const a = startMember('a')
+    start('t', [], { disk: 'trial', address: 'b' })
+    await wait(10_000)
+    expect(has(a, 'test')).toBe(false)
+  })
+
+  it('merge if a shop has started alone, and has forgotten a till since', async () => {
+    const { start, stop, wait, write } = world()
+    const shop = start('shop', ['hub'], START_ALONE)
+    const office = start('hub', [], { address: 'office' })
+    await wait(6_000)
+    await write(shop, 'sale')
+    await write(office, 'price')
+    const till = start('till', ['shop'], { isDiskless: true })
+    await wait(2_000)
+    for (const node of [till, office]) await stop(node)
+    const hub = start('hub', [])
+    await wait(8_000)
+    expect(has(hub, 'sale')).toBe(true)
+  })
+
   it('merge if the two nodes of a shop have each started alone, and have met before the hub', async () => {
     const { start, stop, wait, write } = world()
     const seeds = ['hub', 's1', 's2']
@@ -397,9 +441,10 @@ describe('a folder with members', () => {
       dialled.push(address)
       return stage.net.dial(address, events)
     }
-    start('a', [], { address: 'laptop', transport: { dial } })
+    const copy = start('a', [], { address: 'laptop', transport: { dial } })
     await wait(10_000)
     expect(dialled).toEqual([])
+    expect(copy.host.unready).toContain('give it seeds')
   })
 
   it('keeps its address in a checkpoint', async () => {

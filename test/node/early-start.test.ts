@@ -23,6 +23,7 @@ describe('a node whose seed is not running yet', () => {
     ['scan', (node) => Array.fromAsync(node.scan())],
     ['count', (node) => node.count()],
     ['put', (node) => node.put('k', 1)],
+    ['a lock that is needed soon', (node) => node.acquire('job', { timeout: 20 })],
   ])('refuses %s, and says how many seeds it reaches', async (_, call) => {
     const { node } = await waiting()
     const message = expect.stringContaining('reaches 0 of 1 seed')

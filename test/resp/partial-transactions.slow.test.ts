@@ -93,7 +93,7 @@ describe('a transaction beyond a limit', () => {
     expect(await client.get('old')).toBe('1')
   })
 
-  it.each(['getex stored ex 9', 'expire stored 9 lt', 'expire new 9 lt'])(
+  it.each(['getex stored ex 9', 'expire stored 9', 'expire new 9'])(
     'is aborted if %s is repeated too often',
     async (line) => {
       const client = redis((await startRedisNode({ memoryBytesMax: 2 ** 24 })).redisUrl)

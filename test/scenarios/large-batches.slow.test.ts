@@ -171,19 +171,25 @@ describe('a transaction', () => {
   })
 })
 
-it.each([[[]], [['nx']]])(
-  'a transaction runs 5,000 increments of a small hash, each with EXPIRE %j',
-  async (options) => {
+describe('a transaction that renews a small hash after each increment', () => {
+  async function countAfter(length: number, options: readonly string[]): Promise<string | null> {
     const client = redis((await startRedisNode()).redisUrl)
     await client.hset('stats', Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`f${at}`, 0])))
-    const commands = Array.from({ length: 5_000 }, (_, at) => [
+    const commands = Array.from({ length }, (_, at) => [
       ['hincrby', 'stats', `f${at % 20}`, 1],
       ['expire', 'stats', 100, ...options],
     ])
-    await client.multi(commands.flat()).exec()
-    expect(await client.hget('stats', 'f0')).toBe('250')
-  },
-)
+    await client
+      .multi(commands.flat())
+      .exec()
+      .catch((error) => expect(error.message).toContain('EXECABORT'))
+    return client.hget('stats', 'f0')
+  }
+
+  it('runs 1,500 times', async () => expect(await countAfter(1_500, [])).toBe('75'))
+  it('runs 5,000 times with NX', async () => expect(await countAfter(5_000, ['nx'])).toBe('250'))
+  it('is refused whole if it would rewrite too many fields', async () => expect(await countAfter(5_000, [])).toBe('0'))
+})
 
 describe('a command in several writes', () => {
   it('is refused as a whole', async () => {

@@ -21,7 +21,7 @@ export interface LostContents {
 /** Whether a copy of the object's fields would lack its contents. */
 export function hidesContents(object: object): boolean {
   const kind = kindOf(object)
-  if (PLAIN_KINDS.has(kind)) return false
+  if (PLAIN_KINDS.has(kind)) return object instanceof Error
   const isOpaque = ArrayBuffer.isView(object) || OPAQUE_KINDS.has(kind) || isOpaqueSubclass(object)
   return isOpaque || Object.keys(object).length === 0
 }
@@ -112,7 +112,9 @@ function visit(search: Search, form: Fields, depth: number): boolean {
 /** An object literal or an instance of a user's class. The result of `JSON.rawJSON` has no constructor. */
 function isOrdinary(object: object): boolean {
   const type = object.constructor
-  return type === Object || (type !== undefined && Object.prototype.toString.call(object) === '[object Object]')
+  if (type === Object) return true
+  if (type === undefined || object instanceof Error) return false
+  return Object.prototype.toString.call(object) === '[object Object]'
 }
 
 /** The `toJSON` of a `Buffer` does not count, because its result is not read back as bytes. That of a date is slow. */

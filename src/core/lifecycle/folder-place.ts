@@ -25,7 +25,7 @@ export class FolderPlace {
 
   constructor(context: Context) {
     const { address, configuredAddress = address } = context.options
-    const notes = [['address', hashOf(address)] as const, ['setting', hashOf(configuredAddress)] as const]
+    const notes = [['address', addressHash(address)] as const, ['setting', addressHash(configuredAddress)] as const]
     this.#context = context
     this.#here = { kind: 'memberNotes', topic: 'place', notes }
   }
@@ -45,16 +45,18 @@ export class FolderPlace {
   get refusal(): Displacement | undefined {
     const { options, membership } = this.#context
     if (options.hasSeeds) return undefined
-    const members = [...membership.members.values()]
     const isOwnSeed = options.seeds?.includes(options.address) === true
-    const needsSeeds = isOwnSeed ? members.some(({ heartbeat }) => !isDialOnly(heartbeat)) : members.length > 0
+    const needsSeeds = isOwnSeed ? this.#canDialMember : membership.members.size > 0
     return needsSeeds ? this.#displacement : undefined
   }
 
   /** Whether the node must wait until a member dials it, because a log without the note may be a copy too. */
   get mustBeDialled(): boolean {
-    const { options, membership } = this.#context
-    return this.#noted === undefined && !options.hasSeeds && membership.members.size > 0
+    return this.#noted === undefined && !this.#context.options.hasSeeds && this.#canDialMember
+  }
+
+  get #canDialMember(): boolean {
+    return [...this.#context.membership.members.values()].some(({ heartbeat }) => !isDialOnly(heartbeat))
   }
 
   /** `undefined` if the node has simply restarted, or its log has no note. */
@@ -81,7 +83,8 @@ export class FolderPlace {
   }
 }
 
-function hashOf(address: string): number {
+/** 32 bits that stand for an address in a note. */
+export function addressHash(address: string): number {
   const hash = { a: 0, b: 0 }
   hashString(address, hash)
   return hash.a >>> 0

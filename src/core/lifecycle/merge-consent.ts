@@ -11,6 +11,7 @@ import { birthOf, nameOf, type OriginId } from '../model/origin.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { ClusterIdentity } from './cluster-identity.ts'
 import type { FolderPlace } from './folder-place.ts'
+import type { ReachedSeeds } from './reached-seeds.ts'
 
 /** A node that shares no founder with this one, as its hello describes it. */
 export interface Stranger {
@@ -26,6 +27,7 @@ export interface Stranger {
 interface Parts {
   readonly clusterIdentity: ClusterIdentity
   readonly place: FolderPlace
+  readonly reachedSeeds: ReachedSeeds
   readonly volatileRuns: Pick<VolatileRuns, 'hasRunOf'>
   readonly election: Pick<Election, 'hasVoters'>
 }
@@ -60,13 +62,12 @@ export class MergeConsent {
     return this.#isRestartedMember(stranger) || this.#isReplacedFleet(stranger)
   }
 
-  /** Whether this node's cluster has begun alone, and this seed is not where one of its members runs or has run. */
+  /** Whether this node's cluster has begun alone, and has never found a member at this seed. */
   #hasStartedWithout(seed: string | undefined): boolean {
-    const { run, options, membership, seeds } = this.#context
+    const { run, options } = this.#context
     const mayHaveStartedAlone = options.startAlone || !run.isEstablished
     if (seed === undefined || run.isJoining || !mayHaveStartedAlone) return false
-    // The address of a forgotten member is not known.
-    return membership.forgottenRuns.size === 0 && !seeds.belongsToMember(seed)
+    return !this.#parts.reachedSeeds.has(seed)
   }
 
   /** Whether the stranger is a member that has lost its data. Another cluster may use the same node names. */

@@ -26,6 +26,7 @@ import { Join, lacksMajority } from './join.ts'
 import { MergeConsent } from './merge-consent.ts'
 import { OwnSecret } from './own-secret.ts'
 import { Phases, type Transitions } from './phases.ts'
+import { ReachedSeeds } from './reached-seeds.ts'
 import { MEET_MS, Readiness } from './readiness.ts'
 import type { SalvageRecovery } from './salvage-recovery.ts'
 import { TokenGate } from './token-gate.ts'
@@ -68,6 +69,7 @@ export class Startup {
   readonly establishment: Establishment
   readonly ownSecret: OwnSecret
   readonly place: FolderPlace
+  readonly reachedSeeds: ReachedSeeds
   readonly mergeConsent: MergeConsent
   readonly halt: Halt
   readonly readiness: Readiness
@@ -95,9 +97,16 @@ export class Startup {
     this.establishment = new Establishment(context)
     this.ownSecret = new OwnSecret(context)
     this.place = new FolderPlace(context)
-    const { clusterIdentity, place } = this
+    this.reachedSeeds = new ReachedSeeds(context)
+    const { clusterIdentity, place, reachedSeeds } = this
     const { volatileRuns, voting } = parts
-    this.mergeConsent = new MergeConsent(context, { clusterIdentity, place, volatileRuns, election: voting.election })
+    this.mergeConsent = new MergeConsent(context, {
+      clusterIdentity,
+      place,
+      reachedSeeds,
+      volatileRuns,
+      election: voting.election,
+    })
     this.halt = new Halt(context, this.ownSecret, () => this.isServing)
     this.readiness = new Readiness(context, parts.antiEntropy, parts.memory)
     this.inheritedBounds = new InheritedBounds(context, parts.antiEntropy)
@@ -160,6 +169,7 @@ export class Startup {
     this.establishment.recover(record)
     this.ownSecret.recover(record)
     this.place.recover(record)
+    this.reachedSeeds.recover(record)
   }
 
   salvage(record: LogRecord, now: Now): void {
@@ -232,6 +242,7 @@ export class Startup {
   }
 
   tick(now: Now): void {
+    this.reachedSeeds.tick()
     if (!this.isServing) this.#logMissingMajority(now.monoMs)
     const phase = this.#phases.current
     if (phase.kind !== 'joining') return

@@ -10,7 +10,7 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
-import type { Member, MemberTable } from './member-table.ts'
+import { isDialOnly, type Member, type MemberTable } from './member-table.ts'
 
 /** A server that has rejected this node is assumed to be running for this long. */
 const REJECTION_MS = 120_000
@@ -256,10 +256,10 @@ export class SeedTable {
     const isNewAndPresent = (name: string): boolean => {
       const member = members.get(name)
       const isPresent = linked.has(name) || (linked.size > 0 && member?.status === 'alive')
-      return isPresent && member?.heartbeat.joining === true
+      return isPresent && member?.heartbeat.joining === true && !isDialOnly(member.heartbeat)
     }
     const names = [...seed.names, ...peers].filter(isNewAndPresent)
-    return new Set(this.#isOwn(seed) ? [...names, options.name] : names)
+    return new Set(this.#isOwn(seed) && !isDialOnly(options) ? [...names, options.name] : names)
   }
 
   #isSilent(seed: Seed): boolean {

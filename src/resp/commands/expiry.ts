@@ -62,7 +62,6 @@ function expiring(unit: string, name: string): CommandDefinition {
     const isWanted = readCondition(args)
     const entry = session.keys.read(at(args, 1))
     if (entry === undefined || !isWanted(entry, nowMs + ttlMs)) session.writer.integer(0)
-    else if (session.execution?.supersededExpiries.has(args) === true) session.writer.integer(1)
     else touch(session, renewal(entry.key, ttlMs))
   })
 }
