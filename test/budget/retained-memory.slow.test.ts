@@ -251,11 +251,11 @@ describe('more elements than the process has room for', () => {
     await expect(transaction.exec()).rejects.toThrow(/^EXECABORT/)
   })
 
-  it('are refused once the stored results of a transaction add up to them', async () => {
+  it('abort a transaction whose stored results add up to them', async () => {
     const client = await startCrowded()
     await client.sadd('s', MEMBERS.slice(0, 1_000))
-    const replies = await client.multi().sunionstore('a', 's').sunionstore('b', 's').exec()
-    expect(replies?.map(([error, size]) => error?.message ?? size)).toEqual([1_000, expect.stringMatching(/in parts/)])
+    const transaction = client.multi().sunionstore('a', 's').sunionstore('b', 's')
+    await expect(transaction.exec()).rejects.toThrow(/^EXECABORT .* in parts/)
   })
 
   it('abort a whole transaction', async () => {
