@@ -37,7 +37,13 @@ export function hold(from: readonly string[], to: readonly string[], atMs: numbe
 }
 
 /** The node receives its grants at `heardMs`. Its write reaches no other node before `untilMs`. */
-function stalledWrite(cast: Cast, node: string, atMs: number, heardMs: number, untilMs: number): readonly Step[] {
+export function stalledWrite(
+  cast: Cast,
+  node: string,
+  atMs: number,
+  heardMs: number,
+  untilMs: number,
+): readonly Step[] {
   const all = [cast.p, cast.q, cast.r, cast.x]
   return [call(cast, node, 'swap', atMs), hold(all, [node], atMs - 1, heardMs), hold([node], all, heardMs - 1, untilMs)]
 }

@@ -32,7 +32,9 @@ const ROUND_SPREAD_MS = 6
 /** The fraction of races that run without the default faults and delays, which often spoil their timing. */
 const CALM_SHARE = 0.6
 /** Excludes `oldImage`, which could lose more disks than the voters tolerate. */
-const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind !== 'oldImage')
+export const AGREED_FAULTS: typeof SWARM_DEFAULTS.faults = SWARM_DEFAULTS.faults.filter(
+  (kind) => kind !== 'leases' && kind !== 'oldImage',
+)
 const TURNS = [...RACES, 'busy', 'busy', 'busy', 'unnamed', 'locks'] as const
 const WORKLOADS = { busy: busyKey, unnamed: noVoters, locks }
 
@@ -43,7 +45,7 @@ export const agreed: StoryFamily = {
     const rng = new World(seed).rng('agreed')
     const turn = TURNS[seed % TURNS.length] ?? 'busy'
     const nodes = turn === 'busy' ? anyOf(rng, [3, 4, 5]) : turn === 'unnamed' ? anyOf(rng, [2, 2, 3]) : 4
-    const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 1, faults: FAULTS })
+    const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 1, faults: AGREED_FAULTS })
     const cast = { names: nodeNames(nodes), fsync: plan.fsync }
     const own = typeof turn === 'string' ? WORKLOADS[turn](rng, cast) : races(rng, cast, turn)
     const isCalm = turn !== 'busy' && rng() < CALM_SHARE

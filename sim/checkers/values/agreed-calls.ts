@@ -1,7 +1,8 @@
 /**
  * I32: the agreed calls of each key are linearizable. A plain write, or a write of unknown outcome, may take effect at
- * any later time, or never. A value expires when its lifetime has passed, and keeps its version until then. A cluster
- * selects only one first voter list, and every later list inherits the promises of its predecessor.
+ * any later time, or never. A value expires when its lifetime has passed, and keeps its version until then. A read
+ * destroys no plain write. A cluster selects only one first voter list, and every later list inherits the promises of
+ * its predecessor.
  */
 
 import { type Entry, isSameWrite, type WrittenEntry } from '../../../src/core/model/entry.ts'
@@ -17,7 +18,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 import { AgreedHistory, type Call, type CallEnd, textOf } from './agreed-history.ts'
 import { AgreedKeys } from './agreed-keys.ts'
-import { WriteBacks } from './write-backs.ts'
+import { agreedEntriesIn, WriteBacks } from './write-backs.ts'
 
 /** Many concurrent calls have too many orders to try. A user's program then gets the benefit of the doubt. */
 const USER_STATES_MAX = 20_000
@@ -41,6 +42,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
   readonly #keys = new AgreedKeys(this.scene)
   /** Keyed by process and operation number. */
   readonly #open = new Map<string, OpenCall>()
+  /** The keys on which an agreed write was attempted. */
+  readonly #written = new Set<string>()
   readonly #writeBacks = new WriteBacks(this.scene)
   /** Epoch → its first voters. */
   readonly #voters = new Map<number, string>()
@@ -62,6 +65,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
       for (const message of input.message.body.messages) this.#writeBacks.received(node.name, message)
     if (this.#open.size > 0) this.#latestHybridMs = Math.max(this.#latestHybridMs, hybridMsOf(node))
     for (const effect of effects) this.#observe(node, effect)
+    if (this.#open.size > 0) for (const entry of agreedEntriesIn(node, input, effects)) this.#checkSparing(node, entry)
   }
 
   replayed(node: SimNode): void {
@@ -100,6 +104,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     const last = changes.at(-1)
     const call = this.#callOf(node, last && { ...last, ifVersion })
     this.#keys.addAgreed(key, call)
+    if (last !== undefined) this.#written.add(key)
     this.#open.set(idOf(node, op), { key, call, wallMs, hybridMs: hybridMsOf(node) })
   }
 
@@ -144,6 +149,15 @@ export class AgreedCalls extends SceneChecker implements Checker {
     const entries = this.scene.ledger.writesOf(key).filter((entry) => textOf(entry) === text)
     if (!entries.some(hasLifetime))
       throw this.broken(`${node} has written "${text}" to ${key}, but not with a ttl of ${change.ttlMs} ms`)
+  }
+
+  /** A read destroys no plain write. Any new value or tombstone would replace those that its node has not seen. */
+  #checkSparing(node: SimNode, entry: Entry): void {
+    const { key } = entry
+    if (this.#written.has(key)) return
+    if (this.isExempt('writeBackAfterInterruption', this.#writeBacks.mayHaveOpenRange(key))) return
+    const what = entry.kind === 'live' ? `"${textOf(entry)}"` : 'a tombstone'
+    throw this.broken(`a read at ${node.name} writes ${what} to ${key}, on which no agreed write was attempted`)
   }
 
   /** Each call of a plan writes a unique value once, so every further version of it is a write-back. */

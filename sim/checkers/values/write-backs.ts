@@ -6,9 +6,10 @@
 
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { RANGE_UNLOGGED_MAX } from '../../../src/core/agreement/range-voter.ts'
-import type { Entry } from '../../../src/core/model/entry.ts'
+import { type Entry, isSameWrite } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
+import type { Effect, Input } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Invariant, Violation } from '../../history/violation.ts'
 import type { Scene } from '../../oracle/checker.ts'
@@ -59,6 +60,11 @@ export class WriteBacks {
     this.#assumedUpTo.set(node, Math.max(end, this.#assumedUpTo.get(node) ?? 0))
   }
 
+  mayHaveOpenRange(key: string): boolean {
+    const isAssumed = [...this.#scene.ledger.voters].some((voter) => this.#assumedUpTo.has(voter))
+    return isAssumed || this.#interrupted.some((range) => range.key === key)
+  }
+
   /** `former`: the earlier entries of the value that is written back, including touches. */
   check(checker: Invariant, { name, host }: SimNode, entry: Entry, former: readonly Entry[]): void {
     const { counted, exemptions, voters } = this.#scene.ledger
@@ -80,4 +86,20 @@ export class WriteBacks {
     this.#unfinished.set(id, { key, end })
     this.#latestEnd = Math.max(this.#latestEnd, end)
   }
+}
+
+/**
+ * The values and tombstones that a coordinator has written in this step, and asks the voters to confirm. Plain writes
+ * are applied in steps of their own, and the event of an expiry or a removal has the version of an earlier write.
+ */
+export function agreedEntriesIn({ host }: SimNode, input: Input, effects: readonly Effect[]): readonly Entry[] {
+  if (input.kind !== 'turn' && input.kind !== 'wake' && input.kind !== 'tick') return []
+  const bodies = effects.flatMap((effect) => (effect.kind === 'send' ? [effect.message.body] : []))
+  const messages = bodies.flatMap((body) => (body.kind === 'agreement' ? body.messages : []))
+  const isNew = ({ kind, origin, expiresAt }: Entry): boolean =>
+    origin === host?.replica.origin && (kind === 'live' || expiresAt === undefined)
+  const isToConfirm = (entry: Entry): boolean =>
+    messages.some((message) => message.kind === 'confirm' && isSameWrite(message.version, entry))
+  const shown = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
+  return shown.filter((entry) => isNew(entry) && isToConfirm(entry))
 }

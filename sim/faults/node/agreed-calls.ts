@@ -12,7 +12,8 @@ export const AGREED_PREFIX = 'agreed/'
 const ONLY_AGREED = 'only the scenario agreed uses it'
 const NAME_EVERY_MS = 400
 const WITHIN_MS = 6_000
-const TTL_MS_MAX = 1_500
+const DRAWN_TTL_MS_MAX = 1_500
+const TTL_MS_MAX = 60_000
 const NUMBER = aWhole(0, Number.MAX_SAFE_INTEGER)
 
 export interface VotersFault extends FaultStep {
@@ -63,7 +64,7 @@ export const agreedCall: FaultFamily<AgreedCallFault> = {
     how: anyOf(rng, ['read', 'swap', 'put', 'delete', 'read', 'read', 'swap', 'swap'] as const),
     key: 0,
     value: Math.floor(rng() * 2 ** 40),
-    ...(rng() < 0.2 ? { ttlMs: Math.ceil(between(rng, 1, TTL_MS_MAX)) } : {}),
+    ...(rng() < 0.2 ? { ttlMs: Math.ceil(between(rng, 1, DRAWN_TTL_MS_MAX)) } : {}),
     forMs: 0,
   }),
   words: ({ node, how, key }) => `${node} gets an agreed ${how} of ${AGREED_PREFIX}${key}`,

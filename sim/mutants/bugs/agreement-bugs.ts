@@ -3,6 +3,7 @@
 import type { Mutant } from './mutant.ts'
 
 const AGREED = { checker: 'I32', scenario: 'agreed' } as const
+const READS = { checker: 'I32', scenario: 'agreed-reads' } as const
 
 export const AGREEMENT_BUGS: readonly Mutant[] = [
   {
@@ -93,7 +94,7 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     text: 'A value gets a new version only because a voter does not have it yet.',
     file: 'src/core/agreement/coordinator.ts',
     find: 'this.#confirm(phase, now, agreeing);',
-    replace: 'this.#writeBack(phase, now);',
+    replace: 'this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now);',
   },
   {
     ...AGREED,
@@ -101,8 +102,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'lagging',
     text: 'A value gets a new version because a voter that lacks it reports an older open range.',
     file: 'src/core/agreement/coordinator.ts',
-    find: 'settled.length + lagging.length',
-    replace: 'settled.length',
+    find: 'closed.size + lagging.length',
+    replace: 'closed.size',
   },
   {
     ...AGREED,
@@ -110,8 +111,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'kept',
     text: 'A value keeps its version although a write from an unfinished range may still arrive.',
     file: 'src/core/agreement/coordinator.ts',
-    find: 'settled.length >= election.quorumSize',
-    replace: 'true',
+    find: 'fitsRange && isClosed',
+    replace: 'fitsRange',
   },
   {
     ...AGREED,
@@ -138,7 +139,7 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     file: 'src/core/agreement/key-calls.ts',
     find: 'this.#ports.visible.plain(this.#key, () => now)',
     replace: 'this.#held',
-    also: [{ file: 'src/core/agreement/coordinator.ts', find: '!state.noticeExpired(held, now)', replace: 'true' }],
+    also: [{ file: 'src/core/agreement/coordinator.ts', find: 'state.noticeExpired(held, now)', replace: 'false' }],
   },
   {
     ...AGREED,
@@ -160,10 +161,37 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     ...AGREED,
     id: 'expired-value-stays',
     rule: 'expiry',
-    text: 'A read does not delete a value that it finds expired, so a slower clock makes it reappear.',
+    text: 'A read does not remove a value that it finds expired, so a slower clock makes it reappear.',
     file: 'src/core/agreement/coordinator.ts',
-    find: 'held === undefined || !state.noticeExpired(held, now)',
-    replace: 'true',
+    find: 'state.noticeExpired(held, now)',
+    replace: 'false',
+  },
+  {
+    ...READS,
+    id: 'expired-value-deleted',
+    rule: 'expiry',
+    text: 'A read replaces an expired value with a tombstone, which overrides the puts that it has not seen.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: 'this.calls.removeExpired(',
+    replace: 'this.calls.rewrite(',
+  },
+  {
+    ...READS,
+    id: 'tombstone-written-back',
+    rule: 'kept',
+    text: 'A read writes a new tombstone only because a voter does not have the current one.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: 'held.time <= endOf(phase)',
+    replace: "held.time <= endOf(phase) && held.kind === 'live'",
+  },
+  {
+    ...READS,
+    id: 'collected-key-written-back',
+    rule: 'gone',
+    text: 'A read writes a tombstone only because its node has collected the garbage of the key before the voters.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: 'isGone || ',
+    replace: '',
   },
   {
     ...AGREED,

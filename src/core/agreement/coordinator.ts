@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type Entry, isSameEntry, isSameWrite, type Version, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isNeverVisible, isSameEntry, isSameWrite, type Version, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -235,44 +235,50 @@ export class Coordinator {
   }
 
   /** The results depend on the existing entry. Unless a quorum already agrees on it, it must be confirmed or written back. */
-  #decideWithoutWrite(phase: Asking, { covered, denials, awaited }: Tally, now: Now): void {
+  #decideWithoutWrite(phase: Asking, tally: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
     const held = state.store.borrow(this.key)
     // The rule `expiry`.
-    const isValid = held === undefined || !state.noticeExpired(held, now)
+    const needsRemoval = held !== undefined && !isNeverVisible(held) && state.noticeExpired(held, now)
     // The rule `open`.
-    const settled = [...covered].filter(([, grant]) => !grant.isOpen)
+    const closed = new Map([...tally.covered].filter(([, grant]) => !grant.isOpen))
+    const isClosed = closed.size >= election.quorumSize
+    // The rule `gone`.
+    const isGone = held === undefined && state.floorOf(this.key) <= (node.stableTime() ?? 0)
     // The rule `same`.
-    const agreeing = settled.filter(([, grant]) => isSameWrite(grant.held, held))
-    const isAgreed = isValid && agreeing.length >= election.quorumSize
+    const agreeing = [...closed].filter(([, grant]) => isGone || isSameWrite(grant.held, held))
+    const isAgreed = !needsRemoval && agreeing.length >= election.quorumSize
     const hasCaller = phase.calls.some((call) => this.calls.waiting.has(call))
     if (isAgreed || !hasCaller) {
       this.#release(phase)
       this.#commit()
       return
     }
+    if (needsRemoval && isClosed) {
+      this.#confirmOrRetry(phase, this.calls.removeExpired(endOf(phase), now), now)
+      return
+    }
     // A further answer may make the confirmation unnecessary. A longer wait could use up the range that it needs.
-    if (isValid && awaited > 0) {
+    if (tally.awaited > 0) {
       this.#limitWait(now, 0)
       return
     }
-    const isLive = isValid && held?.kind === 'live'
-    if (!isLive || held.time > endOf(phase)) {
-      this.#writeBack(phase, now)
-      return
-    }
-    // The rule `kept`: no late write can replace the value, so it keeps its version.
-    const canKeep = settled.length >= election.quorumSize
-    // The rule `lagging`: these voters have compared their open ranges with an older value than this one.
-    const outdated = [...covered].filter(([, grant]) => grant.isOpen && isOlderThan(grant, held))
+    const fitsRange = held !== undefined && held.time <= endOf(phase)
+    // The rule `kept`: no late write can replace the entry, so it keeps its version.
+    if (fitsRange && isClosed) this.#confirm(phase, now, agreeing)
+    else if (fitsRange && this.#mayCloseLater(held, tally, closed, now)) this.#replicateAndRetry(phase, held, now)
+    else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
+  }
+
+  /** The rule `lagging`: whether enough voters have only compared their open ranges with an older entry than `held`. */
+  #mayCloseLater(held: Entry, { covered, denials }: Tally, closed: ReadonlyMap<string, Grant>, now: Now): boolean {
+    const { election } = this.#ports
+    const outdated = [...covered].filter(([voter, grant]) => !closed.has(voter) && isOlderThan(grant, held))
     const lagging = outdated.filter(([voter]) => election.canStoreWrites(voter, now))
     // A voter with a full disk cannot catch up, but one that has just denied the range may take its place.
     const substitutes = Math.min(outdated.length - lagging.length, denials)
-    const mayKeepLater = settled.length + lagging.length + substitutes >= election.quorumSize
-    if (canKeep) this.#confirm(phase, now, agreeing)
-    else if (mayKeepLater) this.#replicateAndRetry(phase, held, now)
-    else this.#writeBack(phase, now)
+    return closed.size + lagging.length + substitutes >= election.quorumSize
   }
 
   /** A request for confirmation makes a voter pull the entry if its push was lost. The answers are ignored. */
@@ -281,8 +287,7 @@ export class Coordinator {
     this.#retry(phase, now)
   }
 
-  #writeBack(phase: Asking, now: Now): void {
-    const isWritten = this.calls.rewrite(endOf(phase), now)
+  #confirmOrRetry(phase: Asking, isWritten: boolean, now: Now): void {
     if (isWritten) this.#confirm(phase, now)
     else this.#retry(phase, now)
   }
@@ -353,8 +358,9 @@ function requestOf(key: string, phase: Asking | Confirming): AgreementMessage {
   return { kind: 'confirm', key, attempt, version: phase.version }
 }
 
-function isOlderThan({ held }: Grant, entry: Entry): boolean {
-  return held === undefined || held.time < valueVersionOf(entry).time
+/** A voter without an entry may have collected this one, and would then never fetch it again. */
+function isOlderThan({ held, floor }: Grant, entry: Entry): boolean {
+  return (held?.time ?? floor) < valueVersionOf(entry).time
 }
 
 /** The end of the range, HLC. Without a range it is 0, so that no write fits. */

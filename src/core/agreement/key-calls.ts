@@ -83,7 +83,7 @@ export class KeyCalls {
 
   /**
    * Writes the current entry back, so that it overrides every late write from an earlier range. An expired value
-   * becomes a tombstone, since a slower clock could otherwise revive it. Returns false if the range has ended.
+   * becomes a tombstone. Returns false if the range has ended.
    */
   rewrite(end: number, now: Now): boolean {
     const [key, former] = [this.#key, this.#visible(now)]
@@ -97,6 +97,14 @@ export class KeyCalls {
     this.#written = this.#held
     for (const [call, { outcome, entry }] of this.#results)
       if (isSameEntry(entry, former)) this.#results.set(call, { outcome, entry: this.#written })
+    return true
+  }
+
+  /** Ends an expired value for good. Unlike a tombstone, a removal loses to every newer put. Returns like `rewrite`. */
+  removeExpired(end: number, now: Now): boolean {
+    const removal = { kind: 'removeVersion', key: this.#key, evenIfExpired: true } as const
+    if (!this.#ports.writes.writeWithin(removal, end, now, false)) return false
+    this.#written = this.#held
     return true
   }
 

@@ -9,7 +9,7 @@ export type ComputedChange =
   | (ChangeOf<'putUntil'> & { readonly value: Uint8Array; readonly expiresAt?: number | undefined })
   | (ChangeOf<'touchUntil'> & { readonly expiresAt: number | undefined })
   /** Removes the version that this node stores. Unlike a delete, it loses to any newer version. */
-  | ChangeOf<'removeVersion'>
+  | (ChangeOf<'removeVersion'> & { readonly evenIfExpired?: true })
   | Delete
 
 export type EntryChange = PlainChange | ComputedChange

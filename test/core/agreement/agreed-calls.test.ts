@@ -7,15 +7,7 @@ import type { AgreementMessage } from '../../../src/core/protocol/agreement-mess
 import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverAll, deliverSent, linkAll, passTime, ReplicaBench } from '../replica-bench.ts'
-
-const create = (text: string): Put => ({ kind: 'put', key: 'k', value: Buffer.from(text), ifVersion: null })
-
-function voters(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
-  const nodes = cluster(['a', 'b', 'c'] as const)
-  nodes[0].command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
-  run(500, ...nodes)
-  return nodes
-}
+import { create, outcome, voters, writeUnheard } from './agreed-bench.ts'
 
 /** Rivals need steps that are finer than their random pauses. */
 function runRivals(nodes: readonly ReplicaBench[]): void {
@@ -24,22 +16,6 @@ function runRivals(nodes: readonly ReplicaBench[]): void {
     deliverAll(...nodes)
     for (const node of nodes) node.sync()
   }
-}
-
-/** The node gets a range and creates the key with its name. Its push is not delivered yet. */
-function writeUnheard(node: ReplicaBench, ...others: readonly ReplicaBench[]): number {
-  const op = node.agree('k', create(node.name))
-  deliverSent(node, ...others)
-  deliverSent(node, ...others)
-  expect(node.read('k')).toBe(node.name)
-  return op
-}
-
-/** The text that the call has written or read, or the code of its error; with a question mark if it may count. */
-function outcome(node: ReplicaBench, op: number): string | undefined {
-  const refusal = node.refusals.find((one) => one.op === op)
-  if (refusal !== undefined) return refusal.code + (refusal.maybeApplied ? '?' : '')
-  return node.agreed.has(op) ? Buffer.from(node.agreed.get(op)?.value ?? []).toString() : undefined
 }
 
 const votersOf = ({ replica }: ReplicaBench): readonly string[] =>

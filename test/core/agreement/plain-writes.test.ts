@@ -1,0 +1,118 @@
+/** An agreed read leaves alone the plain writes that it has not seen. */
+
+import { describe, expect, it } from 'vitest'
+import { isolate } from '../clusters.ts'
+import { run } from '../election/run-nodes.ts'
+import { deliverAll, deliverSent, linkAll, passTime, type ReplicaBench } from '../replica-bench.ts'
+import { create, outcome, readAgreed, voters } from './agreed-bench.ts'
+
+function heal(...nodes: readonly ReplicaBench[]): void {
+  linkAll(...nodes)
+  run(3_000, ...nodes)
+}
+
+/** Runs heartbeats until `collector` alone has collected the garbage of the key. */
+function collectAt(collector: ReplicaBench, ...others: readonly ReplicaBench[]): void {
+  const all = [collector, ...others]
+  for (let round = 0; round < 2; round++) {
+    for (const node of all) node.advance(1_200)
+    deliverAll(...all)
+    for (const node of all) node.sync()
+  }
+  for (const node of others) node.advance(1_200)
+  deliverAll(...all)
+  for (let round = 0; round < 3 && collector.replica.store.held('k') !== undefined; round++) collector.advance(1_200)
+  expect(collector.replica.store.held('k')).toBeUndefined()
+  for (const node of others) expect(node.replica.store.held('k')).toBeDefined()
+}
+
+describe('an agreed read of an expired value', () => {
+  function expiredBehindPartition(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
+    const [a, b, c] = voters()
+    a.agree('k', { ...create('old'), ttlMs: 1_000 })
+    run(200, a, b, c)
+    isolate(c, a, b)
+    return [a, b, c]
+  }
+
+  it('spares a put that it has not seen', () => {
+    const [a, b, c] = expiredBehindPartition()
+    c.write('k', 'new')
+    run(1_500, a, b)
+    passTime(1_500, c)
+    expect(readAgreed(a, b)).toBe('')
+    heal(a, b, c)
+    expect(a.read('k')).toBe('new')
+  })
+
+  it('ends the value despite a touch that it has not seen', () => {
+    const [a, b, c] = expiredBehindPartition()
+    c.write('k', undefined, 600_000)
+    run(1_500, a, b)
+    passTime(1_500, c)
+    expect(readAgreed(a, b)).toBe('')
+    heal(a, b, c)
+    expect(c.read('k')).toBeUndefined()
+  })
+
+  it('takes one round trip after an earlier read', () => {
+    const [a, b] = expiredBehindPartition()
+    run(1_500, a, b)
+    readAgreed(a, b)
+    const op = b.agree('k')
+    deliverSent(a, b)
+    deliverSent(a, b)
+    expect(outcome(b, op)).toBe('')
+  })
+})
+
+describe('an agreed read of a deleted key', () => {
+  function deleted(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
+    const [a, b, c] = voters()
+    a.write('k', 'old')
+    run(3_000, a, b, c)
+    a.write('k')
+    return [a, b, c]
+  }
+
+  it('spares a put that it has not seen, when a voter lacks the delete', () => {
+    const [a, b, c] = deleted()
+    isolate(c, a, b)
+    passTime(10, a, b, c)
+    c.write('k', 'new')
+    // The voter gets the delete only once the read needs a range.
+    const op = a.agree('k')
+    for (let ms = 0; ms < 200; ms++) {
+      a.sent = a.sent.filter(({ message }) => message.body.kind === 'agreement')
+      deliverSent(a, b)
+      for (const node of [a, b]) node.sync()
+      a.advance(1)
+      passTime(1, b)
+    }
+    run(1_000, a, b)
+    expect(outcome(a, op)).toBe('')
+    heal(a, b, c)
+    expect(a.read('k')).toBe('new')
+  })
+
+  it.each([
+    ['its node', 0],
+    ['a voter', 1],
+  ])('spares a put that it has not seen, when only %s has collected the tombstone', (_, at) => {
+    const [a, b, c] = deleted()
+    const [collector, other] = at === 0 ? [a, b] : [b, a]
+    deliverAll(a, b, c)
+    collectAt(collector, other, c)
+    isolate(c, a, b)
+    c.write('k', 'new')
+    const op = a.agree('k')
+    for (let ms = 0; ms < 200; ms++) {
+      a.advance(1)
+      deliverAll(a, b)
+      for (const node of [a, b]) node.sync()
+    }
+    expect(outcome(a, op)).toBe('')
+    heal(a, b, c)
+    expect(a.read('k')).toBe('new')
+  })
+})
