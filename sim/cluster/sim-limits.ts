@@ -35,6 +35,8 @@ export const SMALL_LIMITS: SimLimits = {
     valueVisitMs: 1_000,
     endedShardsMax: 0,
     grantedRangesKept: 3,
+    leaseNamesMax: 100,
+    savedStatesMax: 120,
     voterPatienceMs: 1_500,
   },
   links: { ...LINK_DEFAULTS, pushQueueBytesMax: 4 * 1024, linkQueueBytesMax: 16 * 1024 },

@@ -3,22 +3,15 @@
  * several events within one round trip or one lease time. I28 judges mutual exclusion and saved state.
  */
 
-import type { Client } from '../../src/client/client.ts'
 import type { Lease } from '../../src/client/leases/lease.ts'
 import type { LeaseListener } from '../../src/core/protocol/step.ts'
 import type { Halt } from '../cluster/client-machine.ts'
 import { between } from '../faults/family/draw.ts'
 import { type Invariant, Violation } from '../history/violation.ts'
 import type { Program } from '../program/program.ts'
+import { connect, expectFree, FORMED_MS, LONG, moveOn, PROMPT_MS, setVoters, takeTurn, VOTERS } from './lease-moves.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
-const VOTERS = ['n1', 'n2', 'n3']
-/** The nodes have met by this time. */
-const FORMED_MS = 1_000
-/** A lease so long that no wait for its expiry can pass for a prompt grant. */
-const LONG = { leaseMs: 60_000 }
-const PROMPT_MS = 1_500
-const FREE_LEASE: Invariant = { id: 'I29', rule: 'a lease that nobody holds or awaits is granted promptly' }
 const KEPT_LEASE: Invariant = { id: 'I28', rule: 'a client keeps its lease while it reaches a node with a quorum' }
 const TRUE_TOKEN: Invariant = { id: 'I28', rule: 'a fencing token comes from the voters' }
 
@@ -202,19 +195,6 @@ async function formerNodeMissesRelease(program: Program): Promise<void> {
   await expectFree(program, 'n3', PROMPT_MS)
 }
 
-/** The client goes to its next address, and its node does not notice. */
-async function moveOn(program: Program, client: Client<number>): Promise<void> {
-  program.machineOf(client).halfOpen()
-  await program.sleep(600)
-}
-
-/** Another client waits for the lease, so that I28 compares it with the earlier holders. */
-async function takeTurn(program: Program, node: string): Promise<Lease<number>> {
-  const lease = await connect(program, node).acquire('job', LONG)
-  await lease.release()
-  return lease
-}
-
 function expectKept({ isHeld, name }: Lease<number>): void {
   if (!isHeld) throw new Violation(KEPT_LEASE, `the holder has lost ${name}`)
 }
@@ -222,21 +202,4 @@ function expectKept({ isHeld, name }: Lease<number>): void {
 function releaseKept(lease: Lease<number>): Promise<void> {
   expectKept(lease)
   return lease.release()
-}
-
-function connect(program: Program, ...nodes: readonly string[]): Client<number> {
-  return program.connect<number>(nodes, { discover: false })
-}
-
-async function setVoters(program: Program): Promise<void> {
-  await connect(program, 'n2').admin.setVoters(VOTERS)
-  await program.sleep(500)
-}
-
-async function expectFree(program: Program, node: string, withinMs: number): Promise<void> {
-  const asked = connect(program, node).acquire('job', { ...LONG, timeout: withinMs })
-  const lease = await asked.catch(({ message }: Error) => {
-    throw new Violation(FREE_LEASE, `nobody counts on job, but ${message}`)
-  })
-  await lease.release()
 }

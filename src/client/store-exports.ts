@@ -11,6 +11,7 @@ export type {
   EventReport,
   HistoryReport,
   KeyHistoryReport,
+  LeaseNameReport,
   LeaseToken,
   LeaseVote,
   MemberReport,
@@ -20,6 +21,7 @@ export type {
   Quantiles,
   QuorumReport,
   SampleReport,
+  SavedLeaseState,
   SlowLinkReport,
   StatusReport,
   SyncReport,
@@ -32,7 +34,7 @@ export type { RangeOptions } from './calls/range-options.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'
 export { type StandardSchema, withSchema } from './codecs/schema-codec.ts'
 export type { DecodeOptions } from './codecs/value-decoder.ts'
-export type { Elections, Lease, LeaseHolder, LeaseOptions } from './leases/lease.ts'
+export type { Elections, Lease, LeaseHolder, LeaseOptions, LeaseStatesOptions } from './leases/lease.ts'
 export type {
   AddOptions,
   AgreeOptions,

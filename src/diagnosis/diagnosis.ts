@@ -7,6 +7,7 @@ import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
 import { checkHolds } from './holds.ts'
 import { checkKeyHistory } from './key-history.ts'
+import { checkLeaseNames } from './lease-names.ts'
 import {
   checkDisks,
   checkMembers,
@@ -41,6 +42,7 @@ export function diagnose(
     ...checkPastRuns(inspections),
     ...ofVoters,
     ...(isMajorityMissing ? [] : checkQuorum(statuses)),
+    ...checkLeaseNames([...statuses, ...voters]),
     ...checkSecrets(inspections),
     ...checkCertificates(inspections),
     ...checkRejectedFiles(inspections),

@@ -26,6 +26,7 @@ export const SYMPTOMS = [
   'a-voter-is-not-alive-or-does-not-vote',
   'counters-grow-with-every-start-of-a-node',
   'every-user-can-read-the-secret-file',
+  'leases-or-saved-states-reach-their-limit',
   'memory-is-exhausted',
   'memory-is-nearly-full-or-writes-are-refused',
   'no-voters-are-set',

@@ -1,6 +1,6 @@
 /** Tracks the lease candidates and watchers of this node's callers, both embedded and remote. */
 
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, type Refusal } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import type { LeaseToken } from '../core/protocol/report.ts'
 import type { Input, LeaseEvent, LeaseHandle, LeaseListener, ResumedLease } from '../core/protocol/step.ts'
@@ -21,6 +21,7 @@ export class Leases {
   readonly #timers: Timers
   readonly #refusal: () => HearsayError | undefined
   readonly #quorumTrouble: () => string | undefined
+  readonly #refusalOfSave: (op: number, value: Uint8Array) => Refusal | undefined
   readonly #calls: WaitingCalls
   readonly #start: Start
   #isClosed = false
@@ -32,7 +33,9 @@ export class Leases {
     refusal: () => HearsayError | undefined,
     quorumTrouble: () => string | undefined,
     start: Start,
+    refusalOfSave: (op: number, value: Uint8Array) => Refusal | undefined,
   ) {
+    this.#refusalOfSave = refusalOfSave
     this.#start = start
     this.#quorumTrouble = quorumTrouble
     this.#calls = calls
@@ -116,7 +119,10 @@ export class Leases {
       resign: () => end('resign'),
       abandon: () => end('abandonLease'),
       save: (value): undefined => {
-        if (this.#calls.kindOf(op) === 'lease') this.#step({ kind: 'saveLease', op, value })
+        if (this.#calls.kindOf(op) !== 'lease') return
+        const refusal = this.#refusalOfSave(op, value)
+        if (refusal !== undefined) throw new HearsayError(refusal.code, refusal.reason)
+        this.#step({ kind: 'saveLease', op, value })
       },
     }
   }

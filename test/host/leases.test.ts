@@ -11,11 +11,8 @@ it('tells a client of a grant from the same turn before it tells it that the nod
   const timers = { afterTurn: (call) => void afterTurn.push(call) } as Timers
   const calls = new WaitingCalls()
   const none = (): undefined => undefined
-  const leases = new Leases(calls, none, timers, none, none, {
-    isStarting: false,
-    notReady: undefined,
-    afterStart: () => none,
-  })
+  const started = { isStarting: false, notReady: undefined, afterStart: () => none }
+  const leases = new Leases(calls, none, timers, none, none, started, none)
   const heard: string[] = []
   leases.compete('job', 10_000, (event) => heard.push(event instanceof Error ? event.code : event.kind), 'a client')
   for (const [op] of calls.list('lease'))

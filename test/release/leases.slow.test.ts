@@ -58,3 +58,28 @@ it('serves a released client, which saves and releases', async () => {
   await client.lead('job', (lease) => lease.save('old'), LEASE)
   expect((await node.acquire('job', BEFORE_ITS_END)).state).toBe('old')
 })
+
+it.each(['old', 'first'] as const)('keeps a state beside a released voter, if asked to delete it at %s', async (at) => {
+  const nodes = await mixedCluster()
+  const client = startClient(nodes[at].url, { discover: false })
+  await client.lead('job', (lease) => lease.save('kept'), LEASE)
+  await expect(client.deleteLeaseState('job')).rejects.toMatchObject({ code: 'ERR_PROTOCOL', maybeApplied: false })
+  expect((await nodes.old.acquire('job', BEFORE_ITS_END)).state).toBe('kept')
+})
+
+it.each(['old', 'first'] as const)('asks to upgrade a released voter, if asked to list states at %s', async (at) => {
+  const client = startClient((await mixedCluster())[at].url, { discover: false })
+  await expect(client.leaseStates()).rejects.toMatchObject({
+    code: 'ERR_PROTOCOL',
+    message: expect.stringContaining('upgrade'),
+  })
+})
+
+it('shows a released client no state after a delete', async () => {
+  const node = await startVoter()
+  await node.lead('job', (lease) => lease.save(1), LEASE)
+  await node.deleteLeaseState('job')
+  const client = released().connect(node.url)
+  atEnd(() => client.close())
+  expect((await client.acquire('job', LEASE)).state).toBeUndefined()
+})

@@ -51,6 +51,7 @@ describe('a scenario that is generated from the seed', () => {
     'mirrored-transactions',
     'wiped-leases',
     'lease-races',
+    'lease-states',
   ]
 
   it.each(DRAWN_BY_PROGRAM)('differs between seeds in what its program does: %s', async (name) => {

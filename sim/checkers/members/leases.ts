@@ -6,7 +6,9 @@
  */
 
 import { hasCommon } from '../../../src/core/lifecycle/cluster-identity.ts'
+import { compareKeys } from '../../../src/core/model/key.ts'
 import type { OriginId } from '../../../src/core/model/origin.ts'
+import type { StateRange } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { ClientLease, LeaseClient } from '../../history/history.ts'
@@ -78,7 +80,10 @@ export class Leases extends SceneChecker implements Checker {
   readonly id = 'I28'
   readonly rule =
     'a lease has one holder at a time, each holder has a greater token than those before it, and finds what they saved'
-  readonly handles: Handles = { inputs: ['compete', 'resign', 'releaseLease', 'saveLease'], effects: ['lease'] }
+  readonly handles: Handles = {
+    inputs: ['compete', 'resign', 'releaseLease', 'saveLease', 'listStates'],
+    effects: ['lease', 'listed'],
+  }
   readonly #candidates = new Map<string, Candidate>()
   /** By the name of the lease, oldest first. */
   readonly #grants = new Map<string, Grant[]>()
@@ -87,9 +92,13 @@ export class Leases extends SceneChecker implements Checker {
   /** By the name of the lease. */
   readonly #saves = new Map<string, Save[]>()
   readonly #userStates = new SavedStates<Grant>()
+  /** The pages that nodes have been asked for, with the true time of the request. */
+  readonly #listings = new Map<string, { readonly range: StateRange; readonly begunMs: number }>()
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     if (input.kind === 'compete') this.#began(node, input)
+    else if (input.kind === 'listStates')
+      this.#listings.set(keyOf(node, input.op), { range: input.range, begunMs: this.scene.world.nowMs })
     else if (input.kind === 'releaseLease') {
       const grant = this.#grantWith(input.name, input.attempt)
       if (grant !== undefined) grant.isOver = true
@@ -101,6 +110,7 @@ export class Leases extends SceneChecker implements Checker {
       if (grant !== undefined) grant.isOver = true
     }
     for (const effect of effects) {
+      if (effect.kind === 'listed') this.#checkPage(node, effect)
       const candidate = effect.kind === 'lease' ? this.#candidates.get(keyOf(node, effect.op)) : undefined
       if (effect.kind === 'lease' && candidate !== undefined) this.#handleLeaseEvent(node, candidate, effect.event)
     }
@@ -255,6 +265,18 @@ export class Leases extends SceneChecker implements Checker {
       throw this.broken(
         `${node.name} finds ${count} in ${name}, and ${missed.grant.node.name} had saved ${missed.count}`,
       )
+  }
+
+  #checkPage(node: SimNode, { op, page }: Extract<Effect, { readonly kind: 'listed' }>): void {
+    const listing = this.#listings.get(keyOf(node, op))
+    if (listing === undefined) return
+    this.#listings.delete(keyOf(node, op))
+    const { prefix, after } = listing.range
+    const isCovered = (name: string): boolean =>
+      name.startsWith(prefix) && compareKeys(name, after) > 0 && compareKeys(name, page.last ?? name) <= 0
+    const listed = page.states.map(({ name }) => name)
+    const fault = this.#userStates.faultOfListing(listed, isCovered, listing.begunMs)
+    if (fault !== undefined) throw this.broken(`${node.name} ${fault}`)
   }
 
   #renewed(grant: Grant, deadlineMs: number): void {

@@ -2,7 +2,11 @@
  * Part of I28, for a real client or a user's program, which may save any values in any order: a holder finds the last state that an earlier
  * holder has saved, or a later one whose save was not confirmed. The simulator's own holders save a rising counter
  * instead, which allows a stricter check.
+ *
+ * A delete is a save of no state, so the same rule keeps a deleted state from coming back. It also holds for listings.
  */
+
+import { isTombstone } from '../../../src/core/election/base/deleted-state.ts'
 
 interface Holder {
   readonly name: string
@@ -13,7 +17,8 @@ interface Attempt<H> {
   readonly holder: H
   /** How often the holder had asked to resume its lease. A late save of an earlier generation must not win. */
   readonly generation: number
-  readonly text: string
+  /** `undefined` for a delete. */
+  readonly text: string | undefined
   /** The true time of the confirmation. */
   savedMs: number | undefined
 }
@@ -45,17 +50,40 @@ export class SavedStates<H extends Holder> {
     state: Uint8Array | undefined,
     isDue: (holder: H, savedMs: number) => boolean,
   ): string | undefined {
+    if (isTombstone(state)) return `finds a tombstone in ${name}`
+    const allowed = this.#sinceLastDue(name, isDue)
+    const [due] = allowed
+    const found = textOf(state)
+    if (due === undefined || allowed.some(({ text }) => text === found)) return undefined
+    return `finds ${JSON.stringify(found) ?? 'no state'} in ${name}, although ${wordsOf(due)}`
+  }
+
+  /** Describes a wrong page of a listing that began at `begunMs`. The page covers the names for which `isCovered` holds. */
+  faultOfListing(listed: readonly string[], isCovered: (name: string) => boolean, begunMs: number): string | undefined {
+    for (const name of this.#attempts.keys().filter(isCovered)) {
+      const allowed = this.#sinceLastDue(name, (_, savedMs) => savedMs < begunMs)
+      const [due] = allowed
+      const isListed = listed.includes(name)
+      if (due === undefined || allowed.some(({ text }) => (text !== undefined) === isListed)) continue
+      return `${isListed ? 'lists' : 'does not list'} ${name}, although ${wordsOf(due)}`
+    }
+    return undefined
+  }
+
+  /** The last confirmed save that is due, and all later ones. Empty if none is due. */
+  #sinceLastDue(name: string, isDue: (holder: H, savedMs: number) => boolean): readonly Attempt<H>[] {
     const attempts = (this.#attempts.get(name) ?? []).toSorted(
       (one, other) => one.holder.token - other.holder.token || one.generation - other.generation,
     )
     const dueAt = attempts.findLastIndex(({ holder, savedMs }) => savedMs !== undefined && isDue(holder, savedMs))
-    const due = attempts[dueAt]
-    const found = textOf(state)
-    if (due === undefined || attempts.slice(dueAt).some(({ text }) => text === found)) return undefined
-    return `finds ${JSON.stringify(found)} in ${name}, although a holder had saved ${JSON.stringify(due.text)}`
+    return dueAt < 0 ? [] : attempts.slice(dueAt)
   }
 }
 
-function textOf(value: Uint8Array | undefined): string {
-  return Buffer.from(value ?? []).toString('latin1')
+function wordsOf({ text }: Attempt<Holder>): string {
+  return text === undefined ? 'a holder had deleted its state' : `a holder had saved ${JSON.stringify(text)}`
+}
+
+function textOf(value: Uint8Array | undefined): string | undefined {
+  return value === undefined || isTombstone(value) ? undefined : Buffer.from(value).toString('latin1')
 }

@@ -22,8 +22,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     rule: 'durable',
     text: 'A voter responds before its vote is durable.',
     file: 'src/core/election/leases/voter.ts',
-    find: 'this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0));',
-    replace: 'this.#ports.send(from, this.#answer(lease, hold, true, 0));',
+    find: 'this.#ports.sendAfter(lease.index, from, this.#answer(from, lease, hold, true, 0));',
+    replace: 'this.#ports.send(from, this.#answer(from, lease, hold, true, 0));',
   },
   {
     ...LEASES,

@@ -57,7 +57,7 @@ export const elect: Verb = defineVerb({
         'maximum wait for the lease, as in 5m, or 0 to run only if it is free (default: the time of --once-in, or no limit)',
     },
   },
-  hints: { ERR_OVERLOADED: 'use fewer names for leases; the voters never forget a name that --once-in has used' },
+  hints: { ERR_OVERLOADED: '`hearsay doctor` shows whether too many leases are in use; retry later' },
   isShellOnly: true,
   examples: [
     ['hearsay elect scheduler -- node scheduler.js', 'the scheduler runs on one machine at a time'],
@@ -137,8 +137,9 @@ function latestRun({ name, state }: Lease<Uint8Array>): number {
 }
 
 async function saveRun(lease: Lease<Uint8Array>, beganMs: number, io: VerbIo): Promise<void> {
-  await lease.save(Buffer.from(JSON.stringify({ beganMs }))).catch(() => {
-    const why = 'too few voters know that the command has succeeded'
+  await lease.save(Buffer.from(JSON.stringify({ beganMs }))).catch(({ code, message }: HearsayError) => {
+    const isRefused = code === 'ERR_LEASE_STATES_FULL' || code === 'ERR_OVERLOADED'
+    const why = isRefused ? plain(message) : 'too few voters know that the command has succeeded'
     io.tell(`hearsay: ${why}: another machine may run ${plain(lease.name)} again`)
   })
 }

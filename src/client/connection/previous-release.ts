@@ -1,5 +1,5 @@
 /**
- * The writes that a node of the previous release cannot serve rightly. They are checked against the node of each
+ * The calls that a node of the previous release cannot serve rightly. They are checked against the node of each
  * attempt, because a failover may lead to an older one.
  */
 
@@ -28,6 +28,11 @@ export function unreliableReplyError(
   const hasSkippedWait = (write.ack ?? 1) !== 1 && reply.version.time === 0
   const isRemoval = write.changes.some(({ kind }) => kind === 'delete' || kind === 'removeElement')
   return hasSkippedWait && isRemoval ? unconfirmedRemovalError(node) : undefined
+}
+
+/** Returns an error if the node could not decode the request for a listing, or would store a tombstone as a value. */
+export function unsupportedStatesError(node: NodeHello | undefined): HearsayError | undefined {
+  return isOlder(node) ? tooOldError(node, 'list or delete the states of leases') : undefined
 }
 
 function isOlder(node: NodeHello | undefined): node is NodeHello {

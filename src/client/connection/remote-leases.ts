@@ -10,8 +10,11 @@ import { type ErrorCode, HearsayError } from '../../core/errors.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
 import type { OriginId } from '../../core/model/origin.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
+import type { StateRange } from '../../core/protocol/election-message.ts'
+import type { LeaseStatePage } from '../../core/protocol/report.ts'
 import type { LeaseEvent, LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
 import type { LeaseReport } from '../../wire/client/messages.ts'
+import type { CallOptions } from '../calls/call-options.ts'
 import type { LeaseSource } from '../leases/lease-source.ts'
 import { onOtherCluster } from './lease-cluster.ts'
 import { LeaseReleases } from './lease-releases.ts'
@@ -64,6 +67,12 @@ export class RemoteLeases implements LeaseSource {
 
   requestVoters(name: string): Promise<unknown> {
     return this.route.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
+  }
+
+  async listStates(range: StateRange, options: CallOptions): Promise<LeaseStatePage> {
+    const request = { kind: 'leaseStates', ...range } as const
+    const { report } = await this.route.ask(options, (calls, bounds) => calls.ask(request, 'report', bounds))
+    return report as LeaseStatePage
   }
 
   untilReleased(): Promise<void> {

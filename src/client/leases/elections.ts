@@ -4,7 +4,14 @@ import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/base/election-po
 import { type ErrorCode, HearsayError, invalidArgument } from '../../core/errors.ts'
 import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
-import { abortedError, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
+import {
+  abortedError,
+  closedError,
+  isWhole,
+  onAbort,
+  TIMEOUT_MS_DEFAULT,
+  TIMEOUT_MS_MAX,
+} from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { subjectOfKey } from '../calls/call-subjects.ts'
 import { traced } from '../calls/call-tracing.ts'
@@ -16,6 +23,7 @@ import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'
 import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
+import { deleteState, listStates } from './lease-states.ts'
 
 const LEASE_MS_DEFAULT = 10_000
 const NAME_CHARS_MAX = 256
@@ -30,6 +38,8 @@ const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
   acquire: COMPETITION,
   lead: COMPETITION,
   watchLease: { ...STRICT, ...uses('signal') },
+  leaseStates: { ...STRICT, ...uses('signal', 'timeout', 'prefix') },
+  deleteLeaseState: { ...STRICT, ...uses('signal', 'timeout') },
 })
 
 let hasWarned = false
@@ -83,6 +93,16 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   return {
     acquire: (name, options) => acquire(name, options),
     watchLease: (name, options) => holdersOf(source, name, options, waiting),
+    async leaseStates(options) {
+      checkCall(ELECTION_CALLS.leaseStates, options)
+      if (isClosed) throw closedError()
+      return listStates(source, options)
+    },
+    async deleteLeaseState(name, options) {
+      checkCall(ELECTION_CALLS.deleteLeaseState, options)
+      const { signal, timeout = TIMEOUT_MS_DEFAULT } = options ?? {}
+      return deleteState(await acquire(name, { signal, timeout }))
+    },
     lead(name, work, options) {
       const led = lead(name, work, options).catch((error: unknown) => {
         // Background work may never be awaited, so closing the store must not cause an unhandled rejection.

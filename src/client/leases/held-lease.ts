@@ -3,6 +3,7 @@
 import { STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'
+import { asMaybeApplied } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { traceMethods } from '../calls/call-tracing.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
@@ -96,8 +97,16 @@ export class HeldLease<V> implements Lease<V> {
 
   save(value: V, options?: unknown): Promise<void> {
     checkOptions(LEASE_CALLS.save, options)
+    return this.saveBytes(() => this.#codec.encode(value))
+  }
+
+  get hasState(): boolean {
+    return this.#state !== undefined
+  }
+
+  saveBytes(encode: () => Uint8Array): Promise<void> {
     return new Promise((settle) => {
-      const bytes = this.#codec.encode(value)
+      const bytes = encode()
       if (bytes.length > STATE_BYTES_MAX)
         throw new HearsayError('ERR_VALUE_TOO_LARGE', `the state of a lease has at most ${STATE_BYTES_MAX} bytes`)
       if (!this.isHeld) throw this.#lost(false)
@@ -107,13 +116,15 @@ export class HeldLease<V> implements Lease<V> {
     })
   }
 
-  #saveFirst(): void {
+  /** `isRepeated`: a former candidate may have sent the value to the voters. */
+  #saveFirst(isRepeated = false): void {
     const [first] = this.#saving
     if (first === undefined) return
-    this.#handle.save(first.value)?.catch((error: Error) => {
+    const save = async (): Promise<void> => this.#handle.save(first.value)
+    save().catch((error: HearsayError) => {
       if (this.#saving[0] !== first) return
       this.#saving.shift()
-      first.settle(failedCall(error))
+      first.settle(failedCall(isRepeated ? asMaybeApplied(error) : error))
       this.#saveFirst()
     })
   }
@@ -168,7 +179,7 @@ export class HeldLease<V> implements Lease<V> {
     if (!this.isHeld) return
     // The rule `unchanged`: if both clocks have stood still, only the state shows that there was another holder.
     const isOwn = isSame(found, this.#state) || (found !== undefined && isSame(found, this.#saving[0]?.value))
-    if (isOwn) this.#saveFirst()
+    if (isOwn) this.#saveFirst(true)
     else {
       this.abandon()
       this.interrupt(this.#lost(false))

@@ -6,6 +6,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { HearsayError } from '../../core/errors.ts'
+import type { SavedLeaseState } from '../../core/protocol/report.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 
 /**
@@ -23,6 +24,12 @@ export interface LeaseOptions extends CallOptions {
    * `ERR_NO_VOTERS`, and `lead` makes the cluster select automatic voters.
    */
   readonly onNoVoters?: ((error: HearsayError) => void) | undefined
+}
+
+/** Options of `leaseStates`. `timeout` is 10,000 ms by default. */
+export interface LeaseStatesOptions extends CallOptions {
+  /** Only leases whose names begin with this. An access token needs read access to it. */
+  readonly prefix?: string | undefined
 }
 
 /** A lease that this caller holds, or has held. */
@@ -49,7 +56,8 @@ export interface Lease<V = unknown> extends AsyncDisposable {
   readonly state: V | undefined
   /**
    * Saves up to 4 KiB for the next holder. Resolves when a quorum of the voters has it on disk. `ERR_LEASE_LOST`: the
-   * lease ended first; with `maybeApplied`, the next holder may still find the value.
+   * lease ended first; with `maybeApplied`, the next holder may still find the value. `ERR_LEASE_STATES_FULL`: the
+   * voters have no room for the value until other states are deleted; the lease is still held.
    */
   save(value: V): Promise<void>
   /** Releases the lease, so that the next candidate gets it immediately. Stop the work first. A second call has no effect. */
@@ -70,7 +78,7 @@ export interface Elections<V = unknown> {
    * keeps it through a failover, if it reaches a node with a quorum before the lease expires.
    *
    * `ERR_LEASE_HELD`: another holder kept it until the timeout. `ERR_NO_MAJORITY`: too few voters answered.
-   * `ERR_OVERLOADED`: the voters remember 750 other names.
+   * `ERR_OVERLOADED`: 750 other leases without saved state are in use.
    */
   acquire(name: string, options?: LeaseOptions): Promise<Lease<V>>
   /**
@@ -86,4 +94,14 @@ export interface Elections<V = unknown> {
    * since the lease may already have another holder.
    */
   watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): AsyncIterableIterator<LeaseHolder>
+  /** Lists the leases that have saved state, sorted by name. `ERR_NO_MAJORITY`: too few voters answered. */
+  leaseStates(options?: LeaseStatesOptions): Promise<SavedLeaseState[]>
+  /**
+   * Acquires the lease, deletes its saved state, and releases it. Returns whether there was a state. Fencing tokens keep
+   * increasing. `timeout` limits the wait for the lease as in `acquire`, but is 10,000 ms by default.
+   *
+   * `ERR_LEASE_HELD`: somebody, even this caller, held the lease until the timeout. `ERR_LEASE_LOST` with `maybeApplied`: the
+   * voters did not confirm the delete, so repeat it.
+   */
+  deleteLeaseState(name: string, options?: CallOptions): Promise<boolean>
 }

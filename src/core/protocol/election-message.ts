@@ -89,6 +89,47 @@ export interface Held extends Question {
   readonly seat: number
   readonly incarnation: number
   readonly seats: Seats
+  /** Missing while the voter has few saved states. */
+  readonly usage?: StateUsage | undefined
+}
+
+/** The saved states and the tombstones of one voter. The bytes include the names. */
+export interface StateUsage {
+  readonly count: number
+  readonly bytes: number
+  readonly deletedCount: number
+  readonly deletedBytes: number
+  /** The limit of `count`. It is lower while a member runs the previous release. */
+  readonly countMax: number
+}
+
+/** The names that begin with `prefix` and sort after `after`. Both may be empty. */
+export interface StateRange {
+  readonly prefix: string
+  readonly after: string
+}
+
+/** Asks a voter for its first saved states in a range. A frozen voter does not answer. */
+export interface StateQuery extends StateRange {
+  readonly kind: 'stateQuery'
+  readonly candidate: number
+  readonly attempt: AttemptId
+}
+
+export interface ListedState extends Pick<LeaseState, 'number' | 'count'> {
+  readonly name: string
+  /** The size of the value; `undefined` for a tombstone. */
+  readonly bytes: number | undefined
+}
+
+export interface StateList {
+  readonly kind: 'stateList'
+  readonly candidate: number
+  readonly attempt: AttemptId
+  /** Sorted by name. */
+  readonly states: readonly ListedState[]
+  readonly incarnation: number
+  readonly seats: Seats
 }
 
 /** Asks the node of a holder for its token, because the numbers of the voters may have risen since. */
@@ -286,6 +327,8 @@ export type ElectionMessage =
   | Held
   | TokenQuery
   | TokenAnswer
+  | StateQuery
+  | StateList
   | Release
   | Free
   | Recall

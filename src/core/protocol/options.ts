@@ -106,6 +106,9 @@ export interface ReplicaOptions {
   readonly repeatedListMax: number
   /** A voter remembers the latest timestamp range of at least this many keys, and of at most twice as many. */
   readonly grantedRangesKept: number
+  /** The most lease names that a voter stores without saved state, and the number of states at which it admits no more. */
+  readonly leaseNamesMax: number
+  readonly savedStatesMax: number
   /** The minimum interval between two pushes of this node's writes. With 0, only the rule `gather` delays a push. */
   readonly pushDelayMs: number
   /** A push ends with the call that takes it past this size. */

@@ -63,6 +63,7 @@ const FIELDS: { readonly [T in keyof FieldTypes]: FieldReader<FieldTypes[T]> } =
   leaseState: BYTES(STATE_BYTES_MAX),
   member: NODE_NAME,
   'member?': optional(NODE_NAME),
+  nameBound: text(KEY_BYTES_MAX),
   payload: BYTES(VALUE_BYTES_LIMIT),
   prefix: text(BOUND_BYTES_MAX),
   progress: { read: (reader) => (reader.skipNil() ? undefined : readProgress(reader)) },

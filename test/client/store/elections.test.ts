@@ -32,6 +32,7 @@ function play(save: LeaseHandle['save'] = async () => {}): Played {
         return { resign: async () => note('resign'), abandon: () => note('abandon'), save }
       },
       requestVoters: () => Promise.resolve(),
+      listStates: () => Promise.resolve({ states: [] }),
       initialDelayEndMs: () => undefined,
       watch(_name, tell) {
         latest = tell

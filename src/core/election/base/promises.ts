@@ -11,7 +11,12 @@ import type { AttemptId, LeaseState, LiveVote, Promised, VoteSnapshot } from '..
  */
 export const RIVALS_MAX = 7
 
-export function isNewer(state: LeaseState, other: LeaseState | undefined): boolean {
+/** By the name of the lease. */
+export type Tombstones = ReadonlyMap<string, LeaseState>
+
+type Versioned = Pick<LeaseState, 'number' | 'count'>
+
+export function isNewer(state: Versioned, other: Versioned | undefined): boolean {
   if (other === undefined) return true
   return state.number !== other.number ? state.number > other.number : state.count > other.count
 }
@@ -51,6 +56,24 @@ export function mergeSnapshots(snapshots: readonly VoteSnapshot[], voterCount: n
   const latestEnd = Math.max(...snapshots.map(({ agreed }) => agreed.latestEnd))
   const latestWrites = mergeVectors(snapshots.map(({ agreed }) => agreed.latestWrites))
   return { floor, leases, agreed: { latestEnd, latestWrites } }
+}
+
+/**
+ * The rule `sweep`: the next voters all start from this snapshot, and no disk of an earlier list counts any more. So nobody
+ * has the deleted states, and their tombstones are not needed.
+ */
+export function withoutTombstones(snapshot: VoteSnapshot, swept: Tombstones | undefined): VoteSnapshot {
+  let { floor } = snapshot
+  const leases = snapshot.leases.flatMap((lease) => {
+    const tombstone = swept?.get(lease.name)
+    const isSwept = tombstone !== undefined && lease.state !== undefined && !isNewer(lease.state, tombstone)
+    if (!isSwept) return lease
+    if (lease.live.length > 0) return { ...lease, state: undefined }
+    // The rule `floor`.
+    floor = Math.max(floor, lease.number)
+    return []
+  })
+  return { ...snapshot, floor, leases }
 }
 
 /** The rule `holder`: an attempt may hold the lease if `votesNeeded` voters support it. `byVoter` has their unexpired votes. */

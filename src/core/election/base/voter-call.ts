@@ -1,6 +1,6 @@
 /** A long-running operation that exchanges messages with the voters, such as a candidate or a reconfiguration. */
 
-import type { Held, ReconfigurationMessage, TokenAnswer } from '../../protocol/election-message.ts'
+import type { Held, ReconfigurationMessage, StateList, TokenAnswer } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
 
 export interface VoterCall {
@@ -18,6 +18,10 @@ export interface VoterCall {
   receiveToken?(from: string, answer: TokenAnswer, now: Now): void
   /** The token of the lease `name`, if the caller holds it. */
   tokenOf?(name: string): number | undefined
+  /** Receives a page of the saved states from a voter. */
+  receiveStates?(from: string, answer: StateList): void
+  /** The value that the holder's next save replaces, which may be a tombstone. */
+  readonly storedValue?: Uint8Array | undefined
   /** Saves state for the next holder. */
   save?(value: Uint8Array, now: Now): void
   /** Called when the machine may have been suspended, which can stop its monotonic clock. */

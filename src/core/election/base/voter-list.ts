@@ -124,12 +124,12 @@ export class VoterList {
   }
 
   /**
-   * The epoch for the first reconfiguration of this nominee's list. It exceeds the epochs of all concurrent bootstraps,
+   * The epoch for the first reconfiguration of a bootstrapped list. It exceeds the epochs of all concurrent bootstraps,
    * because the list of any of them may still arrive.
    */
-  successorOf(nominee: Nominee): number {
+  successorOf(list: Pick<Seats, 'epoch'>): number {
     // The rule `rank`.
-    return Math.max(...this.#concurrentWith(nominee.epoch).map(({ epoch }) => epoch)) + 1
+    return Math.max(list.epoch, ...this.#concurrentWith(list.epoch).map(({ epoch }) => epoch)) + 1
   }
 
   #concurrentWith(epoch: number): readonly Nominee[] {

@@ -15,6 +15,7 @@ import type {
   VoteSnapshot,
 } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
+import type { BulkSender } from '../base/bulk-sender.ts'
 import {
   type Configuration,
   decodeConfiguration,
@@ -24,7 +25,7 @@ import {
   OPEN,
 } from '../base/configuration.ts'
 import { DRAIN_MS, type ElectionPorts } from '../base/election-ports.ts'
-import { mergeSnapshots } from '../base/promises.ts'
+import { mergeSnapshots, type Tombstones, withoutTombstones } from '../base/promises.ts'
 import { Round } from '../base/round.ts'
 import type { VoterCall } from '../base/voter-call.ts'
 import type { Candidate, CandidateEvent } from '../leases/candidate.ts'
@@ -45,6 +46,8 @@ const SNAPSHOTS_PER_STEP = 5
 export interface Goal {
   readonly nodes: readonly string[]
   readonly isAutomatic: boolean
+  /** The next list starts without these. It replaces the current one even if it has the same nodes. */
+  readonly swept?: Tombstones
 }
 
 /**
@@ -65,6 +68,9 @@ export interface ReconfigurationPorts extends ElectionPorts {
   announce(seats: Seats, isAutomatic: boolean, now: Now): void
   /** The longest round trip to a peer, ms. */
   roundTripMs(): number
+  /** How long the saved states prolong the transfer of a snapshot. */
+  statesTransferMs(): number
+  readonly bulkSender: BulkSender
 }
 
 export interface ReconfigurationRequest {
@@ -118,7 +124,7 @@ export class Reconfiguration implements VoterCall {
   constructor(ports: ReconfigurationPorts, request: ReconfigurationRequest, now: Now) {
     this.#ports = ports
     this.#request = request
-    this.#configuration = { isAutomatic: false, next: ports.voters.seats.epoch + 1, phase: OPEN }
+    this.#configuration = { isAutomatic: false, next: ports.voters.successorOf(ports.voters.seats), phase: OPEN }
     this.#lock = lockConfiguration(ports, request.op, (event) => this.#events.push(event), now)
   }
 
@@ -181,9 +187,9 @@ export class Reconfiguration implements VoterCall {
       this.#save({ phase: FROZEN }, now, (later) => this.#thaw(OVERTAKEN, later))
       return
     }
-    const goal = this.#request.goalFor(this.#configuration, now) ?? { nodes: voters.names, isAutomatic }
+    const goal: Goal = this.#request.goalFor(this.#configuration, now) ?? { nodes: voters.names, isAutomatic }
     // Saving an unchanged configuration also corrects a voter that has missed the latest one.
-    if (voters.consistsOf(goal.nodes))
+    if (voters.consistsOf(goal.nodes) && goal.swept === undefined)
       this.#save({ isAutomatic: goal.isAutomatic }, now, (later) => this.#end(REACHED, later))
     else this.#invite(goal, now)
   }
@@ -223,7 +229,7 @@ export class Reconfiguration implements VoterCall {
     const expectsMore = now.monoMs < step.graceUntilMs && round.missing.some((voter) => isAvailable(voter, now))
     if (valid.length >= voters.quorumSize && !expectsMore) {
       const snapshots = valid.map(([, { snapshot }]) => snapshot)
-      this.#install(step, mergeSnapshots(snapshots, voters.names.length), now)
+      this.#install(step, withoutTombstones(mergeSnapshots(snapshots, voters.names.length), step.goal.swept), now)
     } else if (round.isLate(now)) this.#thaw(failure(round.missing), now)
   }
 
@@ -232,8 +238,13 @@ export class Reconfiguration implements VoterCall {
     const configuration = firstConfigurationLease(goal.isAutomatic, ballot.epoch + 1)
     const snapshot = { ...joined, leases: [...joined.leases, configuration] }
     const { seats } = this.#ports.voters
-    const ask = (node: string): void =>
-      this.#ports.send(node, { kind: 'install', ...ballot, seat: goal.nodes.indexOf(node), seats, snapshot })
+    const { bulkSender } = this.#ports
+    const subject = `install ${ballot.epoch} ${ballot.ballot}`
+    const ask = (node: string, later: Now): void => {
+      if (bulkSender.isUnderWay(node, subject, later)) return
+      const install = { kind: 'install', ...ballot, seat: goal.nodes.indexOf(node), seats, snapshot } as const
+      if (bulkSender.admit(node, subject, install, later)) this.#ports.send(node, install)
+    }
     const round = this.#newRound<number>(goal.nodes, ask, INSTALL_EVERY_MS, now, this.#snapshotTransferMs())
     this.#step = { kind: 'installing', goal, ballot, round }
   }
@@ -273,7 +284,7 @@ export class Reconfiguration implements VoterCall {
 
   #newRound<Answer>(
     nodes: readonly string[],
-    ask: (node: string) => void,
+    ask: (node: string, now: Now) => void,
     askEveryMs: number,
     now: Now,
     transferMs = 0,
@@ -283,7 +294,8 @@ export class Reconfiguration implements VoterCall {
   }
 
   #snapshotTransferMs(): number {
-    return THOUSAND_RUNS_MS * Math.floor(this.#ports.node.state.coverage.latestWrites.size / 1_000)
+    const runsMs = THOUSAND_RUNS_MS * Math.floor(this.#ports.node.state.coverage.latestWrites.size / 1_000)
+    return runsMs + this.#ports.statesTransferMs()
   }
 
   /** A request that is repeated before its answer can have arrived only lengthens the queue of a slow line. */

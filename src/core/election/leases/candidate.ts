@@ -7,6 +7,7 @@
 
 import type { Held, LeaseState } from '../../protocol/election-message.ts'
 import type { LeaseEvent, LeaseInput, Now, ResumedLease } from '../../protocol/step.ts'
+import { visibleValue } from '../base/deleted-state.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
@@ -104,6 +105,10 @@ export class Candidate implements VoterCall {
   /** The number under which the latest state was written. After the event `saved`, a quorum has it under this number. */
   get savedNumber(): number {
     return this.#state?.number ?? 0
+  }
+
+  get storedValue(): Uint8Array | undefined {
+    return this.#state?.value
   }
 
   /** The rule `repeat`: the new voters may have missed the latest request, and have no queues. */
@@ -268,7 +273,7 @@ export class Candidate implements VoterCall {
   #open(): void {
     this.#phase = 'holding'
     this.#isShared ||= this.#request.isRemote === true
-    const lease = { deadlineMs: this.#deadlineMs, state: this.#state?.value }
+    const lease = { deadlineMs: this.#deadlineMs, state: visibleValue(this.#state) }
     if (this.#resumption !== undefined) this.#emit({ kind: 'resumed', ...lease })
     else this.#emit({ kind: 'held', token: this.#token, attempt: this.#isShared ? this.#attempt : undefined, ...lease })
   }

@@ -17,11 +17,23 @@ import type {
   Query,
   Question,
   Release,
+  StateUsage,
 } from '../../protocol/election-message.ts'
 import type { LeaseVote } from '../../protocol/report.ts'
 import { type Configuration, decodeConfiguration } from '../base/configuration.ts'
+import { isTombstone } from '../base/deleted-state.ts'
 import { CONFIGURATION_LEASE, DRAIN_MS, type ElectionPorts, LEASES_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
+import { previousReleaseMember, runsPreviousRelease, runsThisRelease } from '../base/previous-release.ts'
 import { isNewer } from '../base/promises.ts'
+import {
+  counted,
+  isAboveCeiling,
+  isNotable,
+  NO_USAGE,
+  shortageOf,
+  storedBytes,
+  storedCount,
+} from '../base/state-limits.ts'
 
 const NEVER = Number.NEGATIVE_INFINITY
 /** How long a free lease is reserved for the candidate to which it was offered, as a fraction of the lease time. */
@@ -81,6 +93,8 @@ export class Voter {
   #incarnation: number
   readonly #ports: ElectionPorts
   readonly #leases = new Map<string, Lease>()
+  /** Counts the states in `#leases`, apart from the configuration. Only `#setState` changes a state. */
+  #usage: StateUsage
   /**
    * The least number for a new lease: when the seat was taken (ms since 2020), or the number of a discarded name if
    * greater.
@@ -99,6 +113,7 @@ export class Voter {
     this.epoch = ports.voters.seats.epoch
     this.#incarnation = incarnation
     this.#floor = floor
+    this.#usage = { ...NO_USAGE, countMax: ports.node.options.savedStatesMax }
   }
 
   get incarnation(): number {
@@ -107,6 +122,22 @@ export class Voter {
 
   get floor(): number {
     return this.#floor
+  }
+
+  get usage(): StateUsage {
+    return previousReleaseMember(this.#ports) === undefined ? this.#usage : { ...this.#usage, countMax: LEASES_MAX }
+  }
+
+  get deletedCount(): number {
+    return this.#usage.deletedCount
+  }
+
+  /** The names that count against `leaseNamesMax`. */
+  namesInUse(nowMs: number): string[] {
+    const names: string[] = []
+    for (const [name, lease] of this.#leases)
+      if (lease.state === undefined && isInUse(lease, nowMs) && name !== CONFIGURATION_LEASE) names.push(name)
+    return names
   }
 
   /** This voter's copy, which may be stale. */
@@ -142,11 +173,12 @@ export class Voter {
     if (change.kind === 'vote') {
       const { name, number, attempt, leaseMs } = change
       Object.assign(this.#leaseOf(name), { number, attempt, leaseMs, isFree: false })
-    } else if (change.kind === 'state') this.#leaseOf(change.name).state = change.state
+    } else if (change.kind === 'state') this.#setState(change.name, change.state)
     else if (change.kind === 'free') {
       const lease = this.#leases.get(change.name)
       if (lease !== undefined && lease.attempt === change.attempt) lease.isFree = true
     } else if (change.kind === 'forget') {
+      this.#setState(change.name, undefined)
       this.#leases.delete(change.name)
       this.#floor = change.floor
     } else if (change.kind === 'resumed') {
@@ -158,7 +190,8 @@ export class Voter {
   /** Adopts a promise that was made before this voter was created. */
   promise({ name, number, leaseMs, state }: Promised): void {
     const lease = this.#leaseOf(name)
-    Object.assign(lease, { number: Math.max(lease.number, number, this.#floor), leaseMs, state, isFree: false })
+    Object.assign(lease, { number: Math.max(lease.number, number, this.#floor), leaseMs, isFree: false })
+    this.#setState(name, state)
   }
 
   /**
@@ -174,7 +207,7 @@ export class Voter {
         this.#ports.append({ kind: 'vote', name, ...vote })
       }
       if (state === undefined || !isNewer(state, lease.state)) continue
-      lease.state = state
+      this.#setState(name, state)
       this.#ports.append({ kind: 'state', name, state })
     }
     this.#incarnation = incarnation
@@ -271,12 +304,10 @@ export class Voter {
       this.#reportHolder(from, hold, nowMs)
       return
     }
-    if (!this.#leases.has(name) && this.#leases.size >= LEASES_MAX && name !== CONFIGURATION_LEASE) {
-      this.#forgetIdle(nowMs)
-      if (this.#leases.size >= LEASES_MAX) {
-        this.#refuse(from, hold, newLease(this.#floor), nowMs)
-        return
-      }
+    if (!this.#leases.has(name) && this.#hasAllNames) this.#forgetIdle(nowMs)
+    if (name !== CONFIGURATION_LEASE && !this.#hasRoomFor(from, hold)) {
+      this.#refuse(from, hold, newLease(this.#floor), nowMs)
+      return
     }
     const lease = this.#leaseOf(name)
     if (lease.attempt !== attempt) {
@@ -298,18 +329,52 @@ export class Voter {
       lease.number = number
       lease.index = this.#ports.append({ kind: 'vote', name, number, attempt, leaseMs })
     }
-    if (state !== undefined && isNewer(state, lease.state)) this.#saveState(name, lease, state, nowMs)
+    if (state !== undefined && this.#accepts(name, lease, state)) this.#saveState(name, lease, state, nowMs)
     lease.holder = from
     lease.untilMs = nowMs + leaseMs * VOTER_MARGIN
     lease.reservedUntilMs = NEVER
     leaveQueue(lease, from, candidate)
     // The rule `durable`.
-    this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0))
+    this.#ports.sendAfter(lease.index, from, this.#answer(from, lease, hold, true, 0))
+  }
+
+  /** The rule `names`: a name with saved state does not count. */
+  get #hasAllNames(): boolean {
+    const names = this.#leases.size - Number(this.#leases.has(CONFIGURATION_LEASE))
+    return names - storedCount(this.#usage) >= this.#ports.node.options.leaseNamesMax
+  }
+
+  #hasRoomFor(from: string, { name, attempt }: Hold): boolean {
+    const lease = this.#leases.get(name)
+    if (lease === undefined && this.#hasAllNames) return false
+    if (lease?.attempt === attempt || !runsPreviousRelease(this.#ports, from)) return true
+    // That node saves without asking for room, and does not know tombstones.
+    return lease?.state === undefined ? shortageOf(this.usage, 'new') === undefined : !isTombstone(lease.state.value)
+  }
+
+  #accepts(name: string, lease: Lease, state: LeaseState): boolean {
+    if (!isNewer(state, lease.state)) return false
+    if (name === CONFIGURATION_LEASE) return true
+    // The rule `late`: the tombstone that outranked this state may have been swept.
+    if (lease.state === undefined && state.number < lease.number) return false
+    if (lease.state !== undefined && isTombstone(state.value)) return true
+    // The rule `room`.
+    const usage = this.#usageWith(name, state)
+    return !isAboveCeiling(usage) || storedBytes(usage) <= storedBytes(this.#usage)
+  }
+
+  #usageWith(name: string, state: LeaseState | undefined): StateUsage {
+    return counted(counted(this.#usage, name, this.#leases.get(name)?.state, -1), name, state, 1)
+  }
+
+  #setState(name: string, state: LeaseState | undefined): void {
+    if (name !== CONFIGURATION_LEASE) this.#usage = this.#usageWith(name, state)
+    this.#leaseOf(name).state = state
   }
 
   #saveState(name: string, lease: Lease, state: LeaseState, nowMs: number): void {
     const wasFrozen = this.isFrozen
-    lease.state = state
+    this.#setState(name, state)
     lease.index = this.#ports.append({ kind: 'state', name, state })
     // The rule `drain`.
     if (this.isFrozen && !wasFrozen) this.#drainUntilMs = nowMs + DRAIN_MS
@@ -382,7 +447,7 @@ export class Voter {
   /** Discards the names that have no saved state and are no longer in use. */
   #forgetIdle(nowMs: number): void {
     for (const [name, lease] of this.#leases) {
-      if (lease.state !== undefined || nowMs < lease.untilMs + lease.leaseMs || nowMs < lease.reservedUntilMs) continue
+      if (lease.state !== undefined || isInUse(lease, nowMs)) continue
       this.#leases.delete(name)
       this.#floor = Math.max(this.#floor, lease.number)
       this.#ports.append({ kind: 'forget', name, floor: this.#floor })
@@ -401,13 +466,14 @@ export class Voter {
 
   #refuse(to: string, question: Question, lease: Lease, nowMs: number): void {
     const freeInMs = Math.max(0, Math.ceil(lease.untilMs - nowMs))
-    this.#ports.send(to, this.#answer(lease, question, false, freeInMs))
+    this.#ports.send(to, this.#answer(to, lease, question, false, freeInMs))
   }
 
-  #answer({ number, state, holder }: Lease, question: Question, isVote: boolean, freeInMs: number): Held {
+  #answer(to: string, { number, state, holder }: Lease, question: Question, isVote: boolean, freeInMs: number): Held {
     const { name, candidate, attempt, sentMs } = question
     const { seat, incarnation } = this
     const seats = this.#ports.voters.seats
+    const usage = isNotable(this.#usage) && runsThisRelease(this.#ports, to) ? this.usage : undefined
     return {
       kind: 'held',
       name,
@@ -422,6 +488,7 @@ export class Voter {
       seat,
       incarnation,
       seats,
+      ...(usage && { usage }),
     }
   }
 }
@@ -437,6 +504,10 @@ function newLease(number: number): Lease {
     reservedFor: undefined,
     reservedUntilMs: NEVER,
   }
+}
+
+function isInUse({ untilMs, leaseMs, reservedUntilMs }: Lease, nowMs: number): boolean {
+  return nowMs < untilMs + leaseMs || nowMs < reservedUntilMs
 }
 
 /** Tickets are timestamps, and may be equal. All voters must use the same order, or their votes would stay split. */

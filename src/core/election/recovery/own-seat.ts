@@ -16,9 +16,11 @@ import type {
   Release,
   SeatHolder,
   SnapshotQuery,
+  StateQuery,
 } from '../../protocol/election-message.ts'
 import { machineMsOf, type Now } from '../../protocol/step.ts'
 import { TRUST_DISK_ADVICE } from '../base/advice.ts'
+import type { BulkSender } from '../base/bulk-sender.ts'
 import { decodeConfiguration, firstConfigurationLease } from '../base/configuration.ts'
 import {
   COMMAND_MS_MAX,
@@ -30,6 +32,7 @@ import {
 } from '../base/election-ports.ts'
 import { mergePromises } from '../base/promises.ts'
 import { INCARNATION_GAP, type Nominee } from '../base/voter-list.ts'
+import { firstStatesIn } from '../leases/state-listing.ts'
 import { Voter } from '../leases/voter.ts'
 import { type Incoming, IncomingSeat } from './incoming-seat.ts'
 import { SeatCheck, type Witnesses } from './seat-check.ts'
@@ -44,6 +47,7 @@ const LIST_PROPAGATION_MS = 4_000
 const WARN_MS = 5_000
 
 interface OwnSeatPorts extends ElectionPorts {
+  readonly bulkSender: BulkSender
   replaced(seat: number, holder: SeatHolder, now: Now): void
 }
 
@@ -169,7 +173,7 @@ export class OwnSeat {
 
   /** Handles a request, or postpones it if the voter cannot vote yet. */
   receive(from: string, message: ToVoter, now: Now): void {
-    if (message.kind === 'recall') this.#sendPromises(from, message)
+    if (message.kind === 'recall') this.#sendPromises(from, message, now)
     const voter = this.#voter
     if (voter?.isVoting !== true) this.#postpone(from, message, now)
     else if (message.kind === 'hold') this.#hold(voter, from, message, now)
@@ -207,11 +211,22 @@ export class OwnSeat {
     if (wasFrozen && !voter.isFrozen) this.#processPostponed(now)
   }
 
+  /** The rule `listing`: a frozen voter may have successors, which it does not know yet. */
+  sendStates(from: string, { candidate, attempt, prefix, after }: StateQuery): void {
+    const voter = this.#voter
+    if (voter?.isVoting !== true || voter.isFrozen) return
+    const states = firstStatesIn({ prefix, after }, voter.promises())
+    const { seats } = this.#ports.voters
+    this.#ports.send(from, { kind: 'stateList', candidate, attempt, states, incarnation: voter.incarnation, seats })
+  }
+
   /** The rule `snapshot`: a voter answers only if this ballot, or a later one, has frozen it. */
   sendSnapshot(from: string, { epoch, ballot }: SnapshotQuery, now: Now): void {
-    const { node, voters, ranges } = this.#ports
+    const { node, voters, ranges, bulkSender } = this.#ports
     const voter = this.#voter
     if (voter?.isVoting !== true || !voter.isFrozen) return
+    const subject = `snapshot ${epoch} ${ballot} ${voter.incarnation}`
+    if (bulkSender.isUnderWay(from, subject, now)) return
     if (voter.configuration?.next !== epoch || voter.configurationNumber < ballot) return
     const latestEnd = ranges.exactEnd()
     // The rule `drain`: do not answer yet. The request will be repeated.
@@ -227,6 +242,7 @@ export class OwnSeat {
       seats: voters.seats,
       snapshot,
     } as const
+    if (!bulkSender.admit(from, subject, answer, now)) return
     node.effects.add({ kind: 'sync' })
     this.#ports.sendAfter(node.pendingRecords.appended, from, answer)
   }
@@ -243,15 +259,18 @@ export class OwnSeat {
   }
 
   /** Answers a recovering voter, but only once its new incarnation is durable here. */
-  #sendPromises(from: string, recall: Recall): void {
-    const { self, node, voters, ranges } = this.#ports
+  #sendPromises(from: string, recall: Recall, now: Now): void {
+    const { self, node, voters, ranges, bulkSender } = this.#ports
     const { seats } = voters
     const seat = voters.seatOf(self)
     if (seat === undefined || seat === recall.seat || seats.holders[recall.seat]?.node !== from) return
     const voter = this.#voter
     const incarnation = voter?.isVoting === true ? voter.incarnation : undefined
+    const subject = `recalled ${recall.incarnation} ${incarnation}`
+    if (bulkSender.isUnderWay(from, subject, now)) return
     const known = { floor: voter?.floor, promised: voter?.promises() ?? [], agreed: ranges.factsFor(from) }
     const answer = { kind: 'recalled', forIncarnation: recall.incarnation, seat, incarnation, seats, ...known } as const
+    if (!bulkSender.admit(from, subject, answer, now)) return
     if (!node.pendingRecords.isSynced) node.effects.add({ kind: 'sync' })
     this.#ports.sendAfter(node.pendingRecords.appended, from, answer)
   }

@@ -6,6 +6,7 @@
 
 import type { Promises, Recall, Recalled } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
+import { transferBytesOf } from '../base/bulk-sender.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 import { mergePromises } from '../base/promises.ts'
 import { Round } from '../base/round.ts'
@@ -14,6 +15,8 @@ import { haveWitnessed, type Witnesses } from './seat-check.ts'
 const ASK_EVERY_MS = 1_000
 /** The most answers that wait for writes. Beyond that, the oldest is dropped. */
 const AWAITING_WRITES_MAX = 64
+/** Of large answers, fewer are kept, but at least one for each other voter. */
+const AWAITING_BYTES_MAX = 32 * 1024 * 1024
 
 interface OwnDisk {
   /** Whether the disk has any state of this seat. */
@@ -79,7 +82,9 @@ export class SeatRecovery {
 
   recalled(answer: Recalled): void {
     const isForThis = answer.forIncarnation === this.incarnation && answer.seats.epoch === this.epoch
-    if (isForThis) this.#awaitingWrites = [...this.#awaitingWrites, answer].slice(-AWAITING_WRITES_MAX)
+    const fitting = Math.min(AWAITING_WRITES_MAX, Math.floor(AWAITING_BYTES_MAX / transferBytesOf(answer.promised)))
+    const kept = Math.max(fitting, answer.seats.holders.length)
+    if (isForThis) this.#awaitingWrites = [...this.#awaitingWrites, answer].slice(-kept)
     this.#acceptCovered()
   }
 

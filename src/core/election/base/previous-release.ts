@@ -1,0 +1,29 @@
+/**
+ * What must be observed beside the previous release. Such a node counts saved states among its 750 names, decodes at most 5,250
+ * promises, and would hand a tombstone to its caller as a value.
+ */
+
+import { isPresent } from '../../membership/member-table.ts'
+import { RELEASE } from '../../protocol/release.ts'
+import { type ElectionPorts, LEASES_MAX } from './election-ports.ts'
+
+/** What seven of its voters can have promised. */
+export const PREVIOUS_PROMISED_MAX: number = 7 * LEASES_MAX
+
+export function runsPreviousRelease({ metMembers }: ElectionPorts, name: string): boolean {
+  return (metMembers.releaseOf(name) ?? RELEASE) < RELEASE
+}
+
+/** False also if this node has not met the member yet. */
+export function runsThisRelease({ self, metMembers }: ElectionPorts, name: string): boolean {
+  return name === self || (metMembers.releaseOf(name) ?? 0) >= RELEASE
+}
+
+/** A voter or a running member that is known to run the previous release. */
+export function previousReleaseMember(ports: ElectionPorts): string | undefined {
+  for (const { name, status } of ports.node.membership.members.values()) {
+    if (!runsPreviousRelease(ports, name)) continue
+    if (isPresent(status) || ports.voters.seatOf(name) !== undefined) return name
+  }
+  return undefined
+}
