@@ -9,7 +9,7 @@
 import { INITIAL_DELAY_MS_MAX } from '../../core/election/base/former-peers.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
-import { TIMEOUT_MS_MAX } from './call-options.ts'
+import { type CallOptions, TIMEOUT_MS_MAX } from './call-options.ts'
 
 /** A node refuses a call up to half a second before its deadline. With this much time left, the deadline has moved. */
 const REPEAT_MS_MIN = 1_000
@@ -19,6 +19,15 @@ export interface InitialDelay {
   readonly clock: Clock
   /** When the delay ends or has ended, monotonic ms by `clock`; `undefined` if no delay is known. */
   initialDelayEndMs(): number | undefined
+}
+
+/** Options for the next request of a call that began at `startedMs`. `timeoutMs` is the default timeout. */
+export function remainingOptions(
+  { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
+  { signal, timeout = timeoutMs }: CallOptions,
+  startedMs: number,
+): CallOptions {
+  return { signal, timeout: Math.max(0, timeout - (clock.monoMs() - startedMs)) }
 }
 
 export class Deadline {

@@ -7,6 +7,7 @@ import type { HearsayError } from '../../core/errors.ts'
 import { type KeyRange, rangeBehind } from '../../core/model/key-range.ts'
 import { type CallOptions, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import type { ByteScanOptions, PageReader } from '../store/byte-store.ts'
+import type { DetourGuarantees } from './detour-guarantees.ts'
 import { type CallsOptions, NEW_SNAPSHOT, type PendingCalls } from './pending-calls.ts'
 import type { ReconnectingLink } from './reconnecting-link.ts'
 import type { RequestBatcher } from './request-batcher.ts'
@@ -25,6 +26,7 @@ export class RemoteScan implements PageReader {
   readonly #options: ByteScanOptions
   readonly #parts: ScanParts
   readonly #waiting: WaitingScans
+  readonly #detours: DetourGuarantees
   #rest: KeyRange
   #snapshot = NEW_SNAPSHOT
   #isOver = false
@@ -32,11 +34,18 @@ export class RemoteScan implements PageReader {
   #hasTurn = false
   #prefetched: Promise<Page> | undefined
 
-  constructor(range: KeyRange, options: ByteScanOptions, parts: ScanParts, waiting: WaitingScans) {
+  constructor(
+    range: KeyRange,
+    options: ByteScanOptions,
+    parts: ScanParts,
+    waiting: WaitingScans,
+    detours: DetourGuarantees,
+  ) {
     this.#rest = range
     this.#options = options
     this.#parts = parts
     this.#waiting = waiting
+    this.#detours = detours
   }
 
   async next(limit: number, isWholeScan = false): Promise<Page> {
@@ -98,7 +107,13 @@ export class RemoteScan implements PageReader {
     const { signal, timeout = timeoutMs } = this.#options
     const deadlineMs = clock.monoMs() + Math.min(timeout, TIMEOUT_MS_MAX)
     const leftMs = (): number => Math.max(0, Math.ceil(deadlineMs - clock.monoMs()))
-    for (let bounds: CallOptions = this.#options; ; bounds = { signal, timeout: leftMs() }) {
+    let bounds: CallOptions = this.#options
+    const catchingUp = this.#detours.catchUpRange(this.#rest, bounds)
+    if (catchingUp !== undefined) {
+      await catchingUp
+      bounds = { signal, timeout: leftMs() }
+    }
+    for (; ; bounds = { signal, timeout: leftMs() }) {
       try {
         return await this.#ask(limit, bounds)
       } catch (error) {
