@@ -126,7 +126,8 @@ async function holderWakesUp(program: Program, halt: Halt): Promise<void> {
   await setVoters(program)
   const client = connect(program, 'n1')
   const lease = await client.acquire('job', { leaseMs: 4_000 })
-  await lease.save(1)
+  // A holder that has not saved yet accepts a state from before its grant.
+  if (program.random() < 0.5) await lease.save(1)
   program.breakLink(client)
   lease.save(2).catch(() => {})
   const wake = program.machineOf(client).halt(halt)
@@ -183,10 +184,10 @@ async function releaseMeetsFailover(program: Program, end: 'crash' | 'stop'): Pr
   await expectFree(program, 'n3', PROMPT_MS)
 }
 
-/** The client moves without a word, and releases its lease before the former node renews it once more. */
+/** The client moves without a word, and releases its lease before the former node renews it once more. Only a voter gets the release. */
 async function formerNodeMissesRelease(program: Program): Promise<void> {
   await setVoters(program)
-  const client = connect(program, 'n1', 'n4')
+  const client = program.random() < 0.5 ? connect(program, 'n1', 'n4') : connect(program, 'n4', 'n1')
   const lease = await client.acquire('job', { leaseMs: 9_000 })
   await program.sleep(1_000)
   await moveOn(program, client)

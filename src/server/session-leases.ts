@@ -31,6 +31,8 @@ interface Candidate {
   readonly beganMs: number
   /** `holding` once the client has been told that this candidate has the lease. */
   phase: 'waiting' | 'resuming' | 'holding'
+  /** Set once the client knows it. */
+  attempt: number | undefined
   /** Cancels the wait for an event, or for the next poll. */
   cancelWait(): void
   /** The poll that is waiting for an event. */
@@ -64,6 +66,9 @@ export class SessionLeases {
     if (candidate === undefined) {
       if (seen > 0) throw new HearsayError('ERR_LEASE_LOST', 'this node knows no such candidate')
       const { api, client } = this.#options
+      // The caller may have less time than `MOVE_AFTER_MS`, and has no place in a queue to lose yet.
+      const trouble = canMove && leaseMs !== undefined ? api.quorumTrouble() : undefined
+      if (trouble !== undefined) throw new HearsayError('ERR_NO_MAJORITY', trouble)
       candidate = this.#add(lease, name, leaseMs ?? LEASE_MS_MIN, (listener) =>
         leaseMs === undefined
           ? api.leases.watch(name, listener, client)
@@ -82,11 +87,15 @@ export class SessionLeases {
     if (leaseMs === undefined) throw invalidArgument('a resumed lease needs its lease time')
     if (this.#candidates.has(lease)) throw invalidArgument('a resumed lease needs an unused id')
     const { api, client } = this.#options
+    // After a stall, a client resumes on the same connection. Each of its leases must count only once towards the limit.
+    for (const [id, former] of this.#candidates)
+      if (former.name === name && former.attempt === attempt) this.#end(id, false)
     const resumed = { attempt, token, generation }
     const candidate = this.#add(lease, name, leaseMs, (listener) =>
       api.leases.resume(name, leaseMs, resumed, listener, client),
     )
     candidate.phase = 'resuming'
+    candidate.attempt = attempt
     // Its polls begin with `seen` 1, so that none of them can start a new candidate.
     candidate.eventCount = 1
     this.#awaitPoll(lease, candidate)
@@ -103,6 +112,7 @@ export class SessionLeases {
       leaseMs,
       beganMs: this.#options.clock.monoMs(),
       phase: 'waiting',
+      attempt: undefined,
       cancelWait: () => {},
       asked: undefined,
     }
@@ -175,6 +185,7 @@ export class SessionLeases {
     this.#awaitPoll(lease, candidate)
     const nowMs = this.#options.clock.monoMs()
     const report = news.map(({ number, event }) => reportOf(number, event, nowMs))
+    candidate.attempt ??= report.find(({ kind }) => kind === 'held')?.attempt
     this.#options.reply({ kind: 'report', id: asked.id, report })
   }
 }
@@ -205,6 +216,7 @@ function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: numbe
   const leftMs = Math.max(0, Math.floor(event.deadlineMs - nowMs))
   if (kind === 'renewed') return { number, kind, leftMs }
   const state = event.state?.toBase64()
-  if (kind === 'resumed') return { number, kind: 'renewed', leftMs, isResumed: true, state }
+  if (kind === 'resumed')
+    return { number, kind: 'renewed', leftMs, isResumed: true, state, isInherited: event.isInherited }
   return { number, kind, leftMs, token: event.token, state, attempt: event.attempt }
 }

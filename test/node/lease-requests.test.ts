@@ -50,6 +50,12 @@ it.each([
   expect(await ask(request)).toMatchObject({ id: 0, code: 'ERR_PROTOCOL' })
 })
 
+it('counts a lease only once towards the limit, however often its client resumes it', async () => {
+  const ask = await byHand(await startVoter())
+  const requests = Array.from({ length: 300 }, (_, at) => ({ ...RESUME, lease: at + 1, generation: at + 1 }))
+  expect(await ask(...requests)).toMatchObject({ kind: 'done' })
+})
+
 it.each([
   ['no lease time', [{ ...RESUME, leaseMs: undefined }]],
   ['an id that is in use', [RESUME, { ...RESUME, name: 'other' }]],
@@ -62,7 +68,7 @@ it.each([
 
 it('counts resumed leases towards the 256 of a client', async () => {
   const ask = await byHand(await startVoter())
-  const requests = Array.from({ length: 257 }, (_, at) => ({ ...RESUME, lease: at + 1 }))
+  const requests = Array.from({ length: 257 }, (_, at) => ({ ...RESUME, attempt: at + 1, lease: at + 1 }))
   expect(await ask(...requests)).toMatchObject({ id: 257, code: 'ERR_OVERLOADED' })
 })
 

@@ -8,6 +8,11 @@ const CANDIDATE = 'src/core/election/leases/candidate.ts'
 const RESUMPTION = 'src/core/election/leases/resumption.ts'
 const ELECTION = 'src/core/election/election.ts'
 const HELD_LEASE = 'src/client/leases/held-lease.ts'
+const LATE_REQUEST_COUNTS = {
+  file: 'src/core/election/leases/voter.ts',
+  find: 'this.#released.has(attempt)',
+  replace: 'false',
+}
 
 export const RESUMPTION_BUGS: readonly Mutant[] = [
   {
@@ -34,7 +39,7 @@ export const RESUMPTION_BUGS: readonly Mutant[] = [
     rule: 'unchanged',
     text: 'A client repeats its save although it finds the state of another holder.',
     file: HELD_LEASE,
-    find: 'if (isOwn)',
+    find: 'if (isOwn || isOfPredecessor)',
     replace: 'if (true)',
   },
   {
@@ -146,5 +151,22 @@ export const RESUMPTION_BUGS: readonly Mutant[] = [
     file: ELECTION,
     find: 'call.released?.(name, attempt);',
     replace: ';',
+    also: [LATE_REQUEST_COUNTS],
+  },
+  {
+    ...FREE,
+    id: 'late-resumption-takes-votes',
+    rule: 'spent',
+    text: 'A voter grants a free lease to an attempt that has been released.',
+    ...LATE_REQUEST_COUNTS,
+  },
+  {
+    ...EXCLUSIVE,
+    id: 'any-state-is-inherited',
+    rule: 'inherited',
+    text: 'A resumed candidate takes the state of a successor for that of a predecessor.',
+    file: CANDIDATE,
+    find: 'this.#state !== undefined && this.#state.number < this.#token',
+    replace: 'this.#state !== undefined',
   },
 ]

@@ -28,8 +28,10 @@ const ANSWER_MS = 5_000
 const VOTERS_MS = 10_000
 /** How often a disconnected candidate checks for a connection. */
 const CONNECTED_MS = 20
-/** The delay before a candidate that has lost its node starts over. */
+/** The delay before a candidate that has lost its node starts over, unless another node is connected sooner. */
 const RETRY_MS = 300
+/** A node that has had a candidate for less time may still be about to answer. */
+const SILENT_MS_MIN = 450
 /** After these errors of a request, the next poll fails too. */
 const CANDIDATE_GONE: readonly ErrorCode[] = ['ERR_UNREACHABLE', 'ERR_NOT_READY', 'ERR_NOT_ALLOWED', 'ERR_LEASE_LOST']
 
@@ -101,6 +103,8 @@ class RemoteLease implements LeaseHandle {
   readonly #listener: LeaseListener
   readonly #withinMs: number
   readonly #over = new AbortController()
+  /** Aborts with `#over`, and when the candidate leaves a silent node. */
+  #polls = new AbortController()
   /** The connection to the candidate's node. It may change when the candidate starts over. */
   #calls: PendingCalls
   /** The candidate's id on that node. */
@@ -109,6 +113,10 @@ class RemoteLease implements LeaseHandle {
   #seen = 0
   /** Whether the node may know the candidate. */
   #hasPolled = false
+  /** When the candidate began at its node, monotonic ms. */
+  #beganMs = 0
+  /** The nodes at which it has failed since it was last granted or resumed. At most one for each address. */
+  readonly #triedNodes = new Set<string>()
   /** `resuming`: the caller holds the lease, but no candidate is known to renew it. */
   #phase: 'waiting' | 'holding' | 'resuming' = 'waiting'
   #grant: Grant | undefined
@@ -132,13 +140,17 @@ class RemoteLease implements LeaseHandle {
     this.#withinMs = request.leaseMs === undefined ? POLL_MS_MAX : Math.min(POLL_MS_MAX, request.leaseMs / 10)
     this.#id = source.nextId()
     this.#calls = source.route.calls
+    this.#over.signal.addEventListener('abort', () => this.#polls.abort())
     void this.#follow()
   }
 
   /** Polls for events until the lease ends. */
   async #follow(): Promise<void> {
     while (!this.#over.signal.aborted) {
-      if (!this.#hasPolled) this.#calls = this.#source.route.callsForLease()
+      if (!this.#hasPolled) {
+        this.#calls = this.#source.route.callsForLease()
+        this.#beganMs = this.#source.clock.monoMs()
+      }
       // Wait for the connection first, or that time would be deducted from the lease.
       if (this.#phase !== 'holding' && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
         await this.#pause(CONNECTED_MS)
@@ -149,12 +161,41 @@ class RemoteLease implements LeaseHandle {
         await this.#poll()
       } catch (error) {
         if (this.#over.signal.aborted) return
+        const failure = this.#polls.signal.aborted ? silenceError() : (error as HearsayError)
+        this.#failure = failure
+        // A node that has only stalled still has the candidate. A new one would count twice, and lose its turn.
+        if (failure.code === 'ERR_TIMEOUT' && this.#phase === 'waiting') continue
         // A holder has little time, so its first try does not wait.
         const mustWait = this.#phase !== 'holding'
-        this.#fail(error as HearsayError)
-        if (mustWait) await this.#pause(RETRY_MS)
+        this.#fail(failure)
+        if (mustWait) await this.#awaitRetry()
       }
     }
+  }
+
+  async #awaitRetry(): Promise<void> {
+    const { route } = this.#source
+    for (let waitedMs = 0; waitedMs < RETRY_MS && !this.#over.signal.aborted; waitedMs += CONNECTED_MS) {
+      await this.#pause(CONNECTED_MS)
+      const next = route.nodeOf(route.calls)?.name
+      if (next !== undefined && this.#untriedCount > 0 && !this.#triedNodes.has(next)) return
+    }
+  }
+
+  get #untriedCount(): number {
+    return this.#source.route.homeLink.addresses - this.#triedNodes.size
+  }
+
+  seekQuorum(): boolean {
+    const { route, clock } = this.#source
+    const node = route.nodeOf(this.#calls)?.name
+    if (node === undefined) return false
+    const isAtNewNode = !this.#triedNodes.has(node)
+    if (!isAtNewNode || clock.monoMs() - this.#beganMs < SILENT_MS_MIN) return this.#untriedCount > 0
+    if (this.#untriedCount <= 1) return false
+    void this.#withdraw()
+    this.#polls.abort()
+    return true
   }
 
   async #resume(grant: Grant): Promise<void> {
@@ -168,9 +209,14 @@ class RemoteLease implements LeaseHandle {
     if (this.#grant !== undefined) return this.#release(this.#grant)
     // Without a connection, the node notices by itself that nobody renews the lease.
     const isGone = this.#over.signal.aborted || this.#calls.trouble !== undefined
-    const told = isGone ? undefined : this.#send({ kind: 'resignLease', lease: this.#id }).catch(() => {})
+    const told = isGone ? undefined : this.#withdraw()
     this.abandon()
     return told
+  }
+
+  /** If this fails, the node ends the candidate for lack of polls. */
+  #withdraw(): Promise<void> {
+    return this.#send({ kind: 'resignLease', lease: this.#id }).catch(() => {})
   }
 
   #release({ attempt, leaseMs }: Grant): Promise<void> | undefined {
@@ -210,7 +256,7 @@ class RemoteLease implements LeaseHandle {
     const [sentMs, sentWallMs] = [clock.monoMs(), clock.wallMs()]
     const lease = { lease: this.#id, ...this.#request, seen: this.#seen }
     const question = { kind: 'compete', ...lease, withinMs: Math.floor(withinMs) } as const
-    const options = { timeout: withinMs + ANSWER_MS, signal: this.#over.signal }
+    const options = { timeout: withinMs + ANSWER_MS, signal: this.#polls.signal }
     this.#hasPolled = true
     const askedNode = this.#source.route.nodeOf(this.#calls)
     const { report } = await this.#calls.ask(question, 'report', options)
@@ -238,7 +284,7 @@ class RemoteLease implements LeaseHandle {
       event = { ...this.#late, deadlineMs: event.deadlineMs }
       this.#granted(event)
     }
-    if (event.kind === 'resumed') this.#phase = 'holding'
+    if (event.kind === 'resumed') this.#hold()
     if ('deadlineMs' in event) this.#deadlineMs = event.deadlineMs
     if (event.kind === 'lost') this.#lost()
     this.#listener(event)
@@ -248,8 +294,13 @@ class RemoteLease implements LeaseHandle {
     const { leaseMs } = this.#request
     if (attempt !== undefined && leaseMs !== undefined) this.#grant = { attempt, token, leaseMs }
     this.#late = undefined
-    this.#phase = 'holding'
+    this.#hold()
     this.#endWithCluster()
+  }
+
+  #hold(): void {
+    this.#phase = 'holding'
+    this.#triedNodes.clear()
   }
 
   /** Before its deadline, the caller is only now told to stop its work. The votes must then expire. */
@@ -271,14 +322,19 @@ class RemoteLease implements LeaseHandle {
    * tries to resume the lease, until its caller ends it at the deadline.
    */
   #fail(failure: HearsayError): void {
-    this.#failure = failure
-    this.#source.route.failed(this.#calls, failure)
+    const { route } = this.#source
+    const node = route.nodeOf(this.#calls)?.name
+    if (node !== undefined && this.#untriedCount > 0) this.#triedNodes.add(node)
+    route.failed(this.#calls, failure)
     const { code, retryable, maybeApplied } = failure
+    const mayPassElsewhere = code === 'ERR_DISK_FAILED' && route.homeLink.addresses > 1
     const mayPass = retryable || maybeApplied || code === 'ERR_LEASE_LOST'
-    const isFinal = !mayPass || code === 'ERR_OVERLOADED' || this.#calls.refusal !== undefined
+    const isRefused = code === 'ERR_OVERLOADED' || this.#calls.refusal !== undefined
+    const isFinal = isRefused || !(mayPass || mayPassElsewhere)
     if (this.#grant !== undefined && this.#generation < GENERATION_MAX) this.#phase = 'resuming'
     else if (this.#phase !== 'waiting' || isFinal) this.#over.abort()
     if (isFinal && this.#phase === 'waiting') this.#listener(failure)
+    this.#polls = new AbortController()
     this.#id = this.#source.nextId()
     this.#seen = 0
     this.#hasPolled = false
@@ -294,6 +350,10 @@ class RemoteLease implements LeaseHandle {
   }
 }
 
+function silenceError(): HearsayError {
+  return new HearsayError('ERR_NO_MAJORITY', 'too few voters have answered in time')
+}
+
 function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
   const { kind, token, leftMs, state, holder, isKept, isTaken, reason, code, message } = report
   const deadlineMs = sentMs + leftMs
@@ -304,7 +364,8 @@ function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
     case 'held':
       return { kind, token, deadlineMs, state: value, attempt: report.attempt }
     case 'renewed':
-      return report.isResumed === true ? { kind: 'resumed', deadlineMs, state: value } : { kind, deadlineMs }
+      if (report.isResumed !== true) return { kind, deadlineMs }
+      return { kind: 'resumed', deadlineMs, state: value, isInherited: report.isInherited === true }
     case 'waiting':
       return { kind, holder: holder || undefined, isKept: isKept === true, isTaken, reason }
     case 'leader':

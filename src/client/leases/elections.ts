@@ -24,15 +24,18 @@ import { HeldLease } from './held-lease.ts'
 import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
 import { deleteState, listStates } from './lease-states.ts'
+import { type LeaseClosing, OpenLeases } from './open-leases.ts'
 
 const LEASE_MS_DEFAULT = 10_000
 const NAME_CHARS_MAX = 256
-/** How long `close` waits for the work of `lead` to finish. */
-const WORK_MS_MAX = 3_000
-/** How long `timeout: 0` waits for the voters. The caller has its answer within a second. */
+/** How long `timeout: 0` waits for the voters. The caller has its answer within a second, unless its node is silent. */
 const TRY_MS = 900
+/** How often it waits that long. A node that has just been cut off does not know it yet, so the call tries others. */
+const TRIES_MAX = 3
 /** The errors that a call gets because its lease has ended. */
 const ENDS: readonly ErrorCode[] = ['ERR_ABORTED', 'ERR_LEASE_LOST']
+/** The errors that a call or a `save` gets if it comes too late for a store that closes. */
+const TOO_LATE: readonly ErrorCode[] = ['ERR_CLOSED', 'ERR_LEASE_LOST']
 const COMPETITION = { ...STRICT, ...uses('signal', 'timeout', 'leaseMs', 'onNoVoters') }
 const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
   acquire: COMPETITION,
@@ -48,29 +51,20 @@ let hasWarned = false
 type OnNoVoters = (refusal: HearsayError) => HearsayError
 
 /** Elections that end together with their store. */
-export interface OpenElections<V> extends Elections<V> {
-  /**
-   * Releases all leases. The work of `lead` is aborted through its signal, and has a few seconds to finish. If it is
-   * still running then, its lease is left to expire.
-   */
-  closeLeases(): Promise<void>
-}
+export interface OpenElections<V> extends Elections<V>, LeaseClosing {}
 
 export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElections<V> {
-  const held = new Set<HeldLease<V>>()
-  /** The work of `lead`, until its lease is released. */
-  const works = new Map<HeldLease<V>, Promise<unknown>>()
-  const waiting = new Set<(error: HearsayError) => void>()
-  let isClosed = false
+  const open = new OpenLeases<V>(source)
+  const isClosed = (): boolean => open.phase === 'closed'
+  const isClosing = (): boolean => open.phase !== 'open'
   const acquireAndKeep = async (name: string, options?: LeaseOptions, noVoters?: OnNoVoters): Promise<HeldLease<V>> => {
-    if (isClosed) throw closedError()
-    const lease = await acquireLease(source, codec, name, options, waiting, noVoters)
-    if (isClosed) {
+    if (isClosed()) throw closedError()
+    const lease = await acquireLease(source, codec, name, options, open.waiting, noVoters)
+    if (isClosed()) {
       await lease.release()
       throw closedError()
     }
-    held.add(lease)
-    lease.signal.addEventListener('abort', () => held.delete(lease), { once: true })
+    open.add(lease)
     return lease
   }
   const acquire = traced(acquireAndKeep, (_, name) => ({
@@ -82,20 +76,23 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     if (typeof work !== 'function') throw invalidArgument('lead needs a function that does the work')
     checkCall(ELECTION_CALLS.lead, options)
     const noVoters = requestingVoters(source, name)
-    for (;;) {
+    while (!isClosing()) {
       const lease = await acquire(name, options, noVoters)
-      const working = workUnder(lease, work)
-      works.set(lease, working)
-      const done = await working.finally(() => works.delete(lease))
+      if (isClosing()) {
+        await lease.release()
+        break
+      }
+      const done = await open.run(lease, () => workUnder(lease, work, isClosing))
       if (done !== undefined) return done.result
     }
+    throw closedError()
   }
   return {
     acquire: (name, options) => acquire(name, options),
-    watchLease: (name, options) => holdersOf(source, name, options, waiting),
+    watchLease: (name, options) => holdersOf(source, name, options, open.waiting),
     async leaseStates(options) {
       checkCall(ELECTION_CALLS.leaseStates, options)
-      if (isClosed) throw closedError()
+      if (isClosed()) throw closedError()
       return listStates(source, options)
     },
     async deleteLeaseState(name, options) {
@@ -106,28 +103,13 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     lead(name, work, options) {
       const led = lead(name, work, options).catch((error: unknown) => {
         // Background work may never be awaited, so closing the store must not cause an unhandled rejection.
-        if (isClosed && error instanceof HearsayError && error.code === 'ERR_CLOSED') led.catch(() => {})
+        if (isClosing() && error instanceof HearsayError && error.code === 'ERR_CLOSED') led.catch(() => {})
         throw error
       })
       return led
     },
-    async closeLeases() {
-      isClosed = true
-      for (const fail of [...waiting]) fail(closedError())
-      for (const lease of works.keys()) lease.interrupt(closedError())
-      const released = [...held].map((lease) => lease.release())
-      if (works.size > 0) {
-        let cancel = (): void => {}
-        const late = new Promise<void>((resolve) => {
-          cancel = source.timers.after(WORK_MS_MAX, resolve)
-        })
-        await Promise.race([late, Promise.allSettled(works.values())])
-        cancel()
-        for (const lease of works.keys()) lease.abandon()
-      }
-      await Promise.all(released)
-      await source.untilReleased?.()
-    },
+    stopWork: open.stopWork,
+    closeLeases: open.closeLeases,
   }
 }
 
@@ -162,6 +144,7 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
 async function workUnder<V, T>(
   lease: HeldLease<V>,
   work: (lease: Lease<V>) => T | Promise<T>,
+  isClosing: () => boolean,
 ): Promise<{ readonly result: T } | undefined> {
   try {
     const returned = work(lease)
@@ -170,11 +153,21 @@ async function workUnder<V, T>(
     const result = await returned
     return lease.isKept || lease.isReleased ? { result } : undefined
   } catch (error) {
+    if (isClosing()) warnIfTooLate(lease, error)
     if (lease.isHeld || lease.isReleased || !isEndOf(lease, error)) throw error
     return undefined
   } finally {
     await lease.release()
   }
+}
+
+/** Such an error causes no unhandled rejection, so a program that does not await `lead` would never learn of it. */
+function warnIfTooLate({ name, signal }: Lease, error: unknown): void {
+  const isTooLate = error instanceof HearsayError && TOO_LATE.includes(error.code)
+  if (!isTooLate || error === signal.reason) return
+  warn(
+    `lead: the work for ${name} was cut short by close, and failed with ${error.code}; let it end when lease.signal aborts`,
+  )
 }
 
 function warnOfReturn(name: string): void {
@@ -307,10 +300,16 @@ function acquireLease<V>(
       void handle.resign()
       resolve(failedCall(error))
     }
-    const late = (): void => fail(handle.trouble ?? lateError(name, timeout, news))
+    let triesLeft = isTry ? TRIES_MAX : 1
+    const late = (): void => {
+      triesLeft--
+      const isAnswered = news instanceof HearsayError || news?.isKept === true
+      const mayTryAgain = triesLeft > 0 && !isAnswered
+      if (mayTryAgain && handle.seekQuorum?.() === true) cancelTimer = source.timers.after(TRY_MS, late)
+      else fail(handle.trouble ?? lateError(name, timeout, news))
+    }
     const waitMs = isTry ? TRY_MS : timeout
-    const cancelTimer =
-      waitMs > TIMEOUT_MS_MAX ? (): void => {} : new Deadline(source, waitMs).watch(source.timers, late)
+    let cancelTimer = waitMs > TIMEOUT_MS_MAX ? (): void => {} : new Deadline(source, waitMs).watch(source.timers, late)
     const cancelAbort = onAbort(signal, (aborted) => fail(abortedError(aborted, false)))
     waiting.add(fail)
     const end = (): void => {

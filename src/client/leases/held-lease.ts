@@ -18,6 +18,10 @@ export class HeldLease<V> implements Lease<V> {
   readonly name: string
   readonly token: number
   isReleased = false
+  /** Whether the caller has looked at anything that shows the end of the lease. */
+  wasChecked = false
+  /** Called when the lease is lost, released or abandoned. */
+  onOver: () => void = () => {}
   readonly #source: LeaseSource
   #cancelTimer: () => void = () => {}
   readonly #codec: Codec<V>
@@ -27,9 +31,11 @@ export class HeldLease<V> implements Lease<V> {
   readonly #abort = inCallerContext((error: HearsayError) => this.#controller.abort(error))
   #deadlineMs = 0
   #deadlineWallMs = 0
+  #isOver = false
   #hasResigned = false
   #resigned: Promise<void> | undefined
   #state: Uint8Array | undefined
+  #hasSaved = false
   #saving: { readonly value: Uint8Array; readonly settle: (failure?: Promise<never>) => void }[] = []
 
   constructor(
@@ -67,7 +73,12 @@ export class HeldLease<V> implements Lease<V> {
   }
 
   get leftMs(): number {
-    if (this.signal.aborted) return 0
+    return this.signal.aborted ? 0 : this.#checkDeadline()
+  }
+
+  /** Returns the time that is left, and ends the lease if there is none. */
+  #checkDeadline(): number {
+    if (this.#isOver) return 0
     const leftMs = this.#untilDeadlineMs()
     if (leftMs > 0) return leftMs
     this.#end(this.#lost(false))
@@ -80,6 +91,7 @@ export class HeldLease<V> implements Lease<V> {
   }
 
   get signal(): AbortSignal {
+    this.wasChecked = true
     return this.#controller.signal
   }
 
@@ -109,7 +121,7 @@ export class HeldLease<V> implements Lease<V> {
       const bytes = encode()
       if (bytes.length > STATE_BYTES_MAX)
         throw new HearsayError('ERR_VALUE_TOO_LARGE', `the state of a lease has at most ${STATE_BYTES_MAX} bytes`)
-      if (!this.isHeld) throw this.#lost(false)
+      if (this.#checkDeadline() === 0) throw this.#lost(false)
       this.#saving.push({ value: bytes, settle })
       // The voters keep one state at a time.
       if (this.#saving.length === 1) this.#saveFirst()
@@ -130,18 +142,21 @@ export class HeldLease<V> implements Lease<V> {
   }
 
   async release(): Promise<void> {
-    if (!this.signal.aborted) {
-      this.isReleased = true
-      this.interrupt(new HearsayError('ERR_LEASE_LOST', `the lease ${this.name} was released`))
-    }
-    this.#resign()
+    if (!this.#controller.signal.aborted) this.isReleased = true
+    this.#end(new HearsayError('ERR_LEASE_LOST', `the lease ${this.name} was released`))
     await this.#resigned
   }
 
-  /** Signals the work to stop. This caller keeps the lease until `release`. */
+  /** Signals the work to stop. This caller keeps the lease until `release`, and can still save its state. */
   interrupt(error: HearsayError): void {
-    if (this.signal.aborted) return
+    this.#abort(error)
+  }
+
+  #stop(error: HearsayError): void {
+    if (this.#isOver) return
+    this.#isOver = true
     this.#cancelTimer()
+    this.onOver()
     for (const { settle } of this.#saving.splice(0)) settle(failedCall(this.#lost(true)))
     this.#abort(error)
   }
@@ -151,6 +166,7 @@ export class HeldLease<V> implements Lease<V> {
     if (this.#hasResigned) return
     this.#hasResigned = true
     this.#handle.abandon()
+    this.#stop(this.#lost(false))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -160,7 +176,7 @@ export class HeldLease<V> implements Lease<V> {
   hear(event: LeaseEvent | HearsayError): void {
     if (event instanceof HearsayError) this.#end(event)
     else if (event.kind === 'renewed') this.#extend(event.deadlineMs)
-    else if (event.kind === 'resumed') this.#resumed(event.deadlineMs, event.state)
+    else if (event.kind === 'resumed') this.#resumed(event)
     else if (event.kind === 'lost') this.#end(this.#lost(false))
     else if (event.kind === 'saved') {
       const [saved] = this.#saving
@@ -168,22 +184,22 @@ export class HeldLease<V> implements Lease<V> {
       if (saved === undefined || (event.value !== undefined && !isSame(event.value, saved.value))) return
       this.#saving.shift()
       this.#state = saved.value
+      this.#hasSaved = true
       saved.settle()
       this.#saveFirst()
     }
   }
 
   /** Another candidate renews the lease now. It has not seen an unconfirmed `save`. */
-  #resumed(deadlineMs: number, found: Uint8Array | undefined): void {
+  #resumed({ deadlineMs, state: found, isInherited }: Extract<LeaseEvent, { readonly kind: 'resumed' }>): void {
     this.#extend(deadlineMs)
-    if (!this.isHeld) return
+    if (this.#checkDeadline() === 0) return
     // The rule `unchanged`: if both clocks have stood still, only the state shows that there was another holder.
     const isOwn = isSame(found, this.#state) || (found !== undefined && isSame(found, this.#saving[0]?.value))
-    if (isOwn) this.#saveFirst(true)
-    else {
-      this.abandon()
-      this.interrupt(this.#lost(false))
-    }
+    // The rule `inherited`.
+    const isOfPredecessor = isInherited && !this.#hasSaved
+    if (isOwn || isOfPredecessor) this.#saveFirst(true)
+    else this.abandon()
   }
 
   #extend(deadlineMs: number): void {
@@ -196,12 +212,12 @@ export class HeldLease<V> implements Lease<V> {
   /** A local timer is needed, since a node that has stopped sends no event. */
   #watchDeadline(): void {
     this.#cancelTimer = this.#source.timers.after(Math.max(1, this.#deadlineMs - this.#source.clock.monoMs()), () => {
-      if (this.isHeld) this.#watchDeadline()
+      if (this.#checkDeadline() > 0) this.#watchDeadline()
     })
   }
 
   #end(error: HearsayError): void {
-    this.interrupt(error)
+    this.#stop(error)
     // Resign even after the deadline: the node may have kept renewing the lease while this process was paused.
     this.#resign()
   }

@@ -11,7 +11,7 @@ import type { CallOptions } from '../calls/call-options.ts'
 
 /**
  * Options of `acquire` and `lead`. `timeout` limits the wait for the lease, in ms. Default: no limit. With 0, the call
- * gets the lease if it is free, and otherwise fails within a second.
+ * gets the lease if it is free, and otherwise fails within a second, or within three if its node has just been cut off.
  */
 export interface LeaseOptions extends CallOptions {
   /**
@@ -45,10 +45,10 @@ export interface Lease<V = unknown> extends AsyncDisposable {
   readonly isHeld: boolean
   /** How long the lease remains valid without another renewal, in ms, or 0 if it is not held. */
   readonly leftMs: number
-  /** Aborts when the lease is lost or released. It may fire late, so check `isHeld` before each step. */
+  /** Aborts when the lease is lost or released, or its store closes. It may fire late, so check `isHeld` before each step. */
   readonly signal: AbortSignal
   /**
-   * Resolves when the lease is lost or released. Work of `lead` that only starts something, such as timers, awaits this
+   * Resolves when `signal` aborts. Work of `lead` that only starts something, such as timers, awaits this
    * and then stops them.
    */
   readonly ended: Promise<void>
@@ -85,8 +85,11 @@ export interface Elections<V = unknown> {
    * Runs `work` on one caller of the cluster at a time, and returns its result. The lease ends when `work` returns, or
    * when its promise settles: to keep it, await `lease.ended`. When the lease is lost, the signal of
    * the lease aborts; after `work` has ended, the caller competes again and begins anew. Errors of `work` release the
-   * lease and reject the call. `signal` and `timeout` end only the wait for the lease. `close` waits up to three seconds for `work`.
-   * If `work` has no result by then, the call fails with `ERR_CLOSED`; a program that does not await it need not catch this.
+   * lease and reject the call. `signal` and `timeout` end only the wait for the lease.
+   *
+   * `close` aborts the signal of the lease, and keeps the store open until `work` has ended: for up to three seconds, or
+   * one if `work` has never checked its lease. Without a result, the call then fails with `ERR_CLOSED`. A program that
+   * does not await it need not catch this, and gets a warning if a call of `work` came too late.
    */
   lead<T>(name: string, work: (lease: Lease<V>) => T | Promise<T>, options?: LeaseOptions): Promise<T>
   /**

@@ -57,6 +57,11 @@ export class StoreStreams {
     for (const [end, store] of [...this.#open]) if (store.isClosed()) end(closedError(), true)
   }
 
+  /** Ends the streams of a store that is about to close, and of all its sub-stores. */
+  endAll(): void {
+    for (const end of [...this.#open.keys()]) end(closedError(), true)
+  }
+
   watch<W>(followed: Followed<W>, options: WatchOptions, trace: BeginTrace): Watch<W> {
     const stream = this.#follow(
       followed.range,

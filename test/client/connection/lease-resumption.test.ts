@@ -28,7 +28,7 @@ async function holder() {
     callsForLease: () => calls,
     nodeOf: () => node,
     failed() {},
-    homeLink: { observers: new Set() },
+    homeLink: { observers: new Set(), addresses: 1 },
   }
   const leases = new RemoteLeases(route as unknown as QuorumRoute, time, time)
   const handle = leases.compete('job', LEASE_MS, (event) => heard.push('kind' in event ? event.kind : event.code))

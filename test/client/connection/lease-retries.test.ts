@@ -15,7 +15,8 @@ function withFailingNode(error: HearsayError) {
   let failures = 0
   const ask = vi.fn(() => (failures++ < FAILURES_MAX ? Promise.reject(error) : new Promise(() => {})))
   const calls = { ask }
-  const route = { calls, callsForLease: () => calls, nodeOf() {}, failed() {} } as unknown as QuorumRoute
+  const homeLink = { addresses: 1 }
+  const route = { calls, callsForLease: () => calls, nodeOf() {}, failed() {}, homeLink } as unknown as QuorumRoute
   return { time, ask, leases: new RemoteLeases(route, time, time) }
 }
 

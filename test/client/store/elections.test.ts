@@ -1,11 +1,14 @@
 /** Leases over a fake source, whose events arrive late, twice or never. */
 
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { json } from '../../../src/client/codecs/codec.ts'
 import { electionsOf, type OpenElections } from '../../../src/client/leases/elections.ts'
+import type { Lease } from '../../../src/client/leases/lease.ts'
 import { universalClock as clock, universalTimers as timers } from '../../../src/client/universal-timers.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import type { LeaseEvent, LeaseHandle } from '../../../src/core/protocol/step.ts'
+import { VirtualTime } from '../../support/virtual-time.ts'
+import { warningsOf } from '../../support/warnings.ts'
 
 interface Played {
   readonly elections: OpenElections<unknown>
@@ -16,17 +19,22 @@ interface Played {
 }
 
 /** Each candidate gets the lease at once. */
-function play(save: LeaseHandle['save'] = async () => {}): Played {
+function play(save: LeaseHandle['save'] = async () => {}, time?: VirtualTime): Played {
   const done: string[] = []
   let latest: (event: LeaseEvent) => void = () => {}
   let token = 0
   const elections = electionsOf(
     {
-      clock,
-      timers,
+      clock: time ?? clock,
+      timers: time ?? timers,
       compete(_name, leaseMs, tell) {
         latest = tell
-        const held = { kind: 'held', token: ++token, deadlineMs: clock.monoMs() + leaseMs, state: undefined } as const
+        const held = {
+          kind: 'held',
+          token: ++token,
+          deadlineMs: (time ?? clock).monoMs() + leaseMs,
+          state: undefined,
+        } as const
         queueMicrotask(() => tell(held))
         const note = (what: string): void => void done.push(`${what} ${held.token}`)
         return { resign: async () => note('resign'), abandon: () => note('abandon'), save }
@@ -101,6 +109,67 @@ it('releases a lease on close if its work has finished, and keeps it if the work
   } finally {
     vi.useRealTimers()
   }
+})
+
+describe('a store that is about to close', () => {
+  async function stopping(work: (lease: Lease) => Promise<unknown>) {
+    const time = new VirtualTime()
+    const played = play(undefined, time)
+    played.elections.lead('job', work).catch(() => {})
+    const lock = await played.elections.acquire('lock')
+    const mayClose = vi.fn()
+    void played.elections.stopWork()?.then(mayClose)
+    return { ...played, time, lock, mayClose }
+  }
+  const never = (): Promise<never> => new Promise(() => {})
+
+  it.each([
+    { what: 'has checked its lease', work: ({ ended }: Lease) => ended.then(never), openMs: 3_000 },
+    { what: 'has never checked its lease', work: never, openMs: 1_000 },
+  ])('stays open for $openMs ms if the work $what', async ({ work, openMs }) => {
+    const { time, mayClose } = await stopping(work)
+    for (let ms = 100; ms < openMs; ms += 100) await time.advance(100)
+    expect(mayClose).not.toHaveBeenCalled()
+    await time.advance(200)
+    expect(mayClose).toHaveBeenCalled()
+  })
+
+  it('tells the holder of a lock to stop, and keeps the lock while it serves calls', async () => {
+    const { time, lock, done } = await stopping(never)
+    await time.advance(500)
+    expect(lock.signal.aborted).toBe(true)
+    expect(done).toEqual([])
+  })
+
+  it('starts no new work', async () => {
+    const { elections } = await stopping(never)
+    await expect(elections.lead('next', never)).rejects.toMatchObject({ code: 'ERR_CLOSED' })
+  })
+
+  it.each([
+    { what: 'a call', fail: () => new HearsayError('ERR_CLOSED', ''), count: 1 },
+    { what: 'a save', fail: () => new HearsayError('ERR_LEASE_LOST', ''), count: 1 },
+    { what: 'its signal', fail: ({ signal }: Lease) => signal.reason, count: 0 },
+  ])('warns $count times if $what makes the work fail', async ({ fail, count }) => {
+    const warnings = await warningsOf(async () => {
+      const { time } = await stopping((lease) => lease.ended.then(() => Promise.reject(fail(lease))))
+      await time.advance(1)
+    })
+    expect(warnings).toHaveLength(count)
+  })
+})
+
+it.each([
+  { hasSaved: false, isInherited: true, isHeld: true },
+  { hasSaved: false, isInherited: false, isHeld: false },
+  { hasSaved: true, isInherited: true, isHeld: false },
+])('judges a foreign state after a resumption: %j', async ({ hasSaved, isInherited, isHeld }) => {
+  const { elections, tell } = play()
+  const lease = await elections.acquire('job', { leaseMs: 60_000 })
+  if (hasSaved) await Promise.all([lease.save('own'), tell({ kind: 'saved', value: bytes('own') })])
+  tell({ kind: 'resumed', deadlineMs: clock.monoMs() + 60_000, state: bytes('foreign'), isInherited })
+  expect(lease.isHeld).toBe(isHeld)
+  await lease.release()
 })
 
 it('ends a watch immediately, also while it waits', async () => {

@@ -230,6 +230,28 @@ it('keeps a resumed lease when the first save of the former node arrives late', 
   expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['resumed', 'renewed']))
 })
 
+it.each([0, 1])('keeps a released lease free when a resumption arrives after %i further holders', (holders) => {
+  const benches = voters()
+  const [a, b, , d] = benches
+  a.step({ kind: 'compete', op: 90, name: 'job', leaseMs: LEASE_MS, isRemote: true })
+  run(200, ...benches)
+  const [held] = a.leaseEvents.flatMap(({ event }) => (event.kind === 'held' ? event : []))
+  const { token = 0, attempt = 0 } = held ?? {}
+  a.step({ kind: 'releaseLease', name: 'job', attempt })
+  run(200, ...benches)
+  for (let holder = 0; holder < holders; holder++) {
+    const op = b.compete('job', LEASE_MS)
+    run(200, ...benches)
+    b.step({ kind: 'resign', op })
+    run(200, ...benches)
+  }
+  d.step({ kind: 'compete', op: 91, name: 'job', leaseMs: LEASE_MS, resumes: { attempt, token, generation: 1 } })
+  run(200, ...benches)
+  const next = b.compete('job', LEASE_MS)
+  run(200, ...benches)
+  expect(tokens(b, next)).toHaveLength(1)
+})
+
 /** Cuts off a holder whose last save reaches only its own voter. Reconnects it once the call 90 at a has the lease. */
 function withStraySave(confirmed: string | undefined): ReturnType<typeof voters> {
   const benches = voters()

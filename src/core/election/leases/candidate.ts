@@ -245,14 +245,22 @@ export class Candidate implements VoterCall {
     }
   }
 
-  /** The rule `generation`: once the state is written back, no write of an earlier candidate can replace it. */
+  /**
+   * The rule `generation`: once the state is written back, no write of an earlier candidate can replace it.
+   * The rule `inherited`: the holder may never have seen a state from before the grant, so that must not become its own.
+   */
   #takeOver(number: number, newest: LeaseState | undefined, now: Now): void {
     this.#phase = 'opening'
     this.#number = number
     this.#promised = number
     this.#state = newest
-    if (newest === undefined) this.#open()
+    if (newest === undefined || this.#isInherited) this.#open()
     else this.#write(newest.value, now)
+  }
+
+  /** Whether the state was written before this lease was granted. */
+  get #isInherited(): boolean {
+    return this.#state !== undefined && this.#state.number < this.#token
   }
 
   /**
@@ -274,7 +282,7 @@ export class Candidate implements VoterCall {
     this.#phase = 'holding'
     this.#isShared ||= this.#request.isRemote === true
     const lease = { deadlineMs: this.#deadlineMs, state: visibleValue(this.#state) }
-    if (this.#resumption !== undefined) this.#emit({ kind: 'resumed', ...lease })
+    if (this.#resumption !== undefined) this.#emit({ kind: 'resumed', isInherited: this.#isInherited, ...lease })
     else this.#emit({ kind: 'held', token: this.#token, attempt: this.#isShared ? this.#attempt : undefined, ...lease })
   }
 

@@ -34,6 +34,7 @@ import {
   storedBytes,
   storedCount,
 } from '../base/state-limits.ts'
+import { ReleasedAttempts } from './released-attempts.ts'
 
 const NEVER = Number.NEGATIVE_INFINITY
 /** How long a free lease is reserved for the candidate to which it was offered, as a fraction of the lease time. */
@@ -95,6 +96,7 @@ export class Voter {
   readonly #leases = new Map<string, Lease>()
   /** Counts the states in `#leases`, apart from the configuration. Only `#setState` changes a state. */
   #usage: StateUsage
+  readonly #released = new ReleasedAttempts()
   /**
    * The least number for a new lease: when the seat was taken (ms since 2020), or the number of a discarded name if
    * greater.
@@ -300,6 +302,8 @@ export class Voter {
 
   hold(from: string, hold: Hold, nowMs: number): void {
     const { name, candidate, attempt, number, leaseMs, state } = hold
+    // The rule `spent`.
+    if (this.#released.has(attempt)) return
     if (this.isSilent(nowMs)) {
       this.#reportHolder(from, hold, nowMs)
       return
@@ -384,6 +388,7 @@ export class Voter {
     const lease = this.#leases.get(name)
     if (lease === undefined) return
     if (ticket === undefined) {
+      if (lease.attempt === attempt) this.#released.add(attempt)
       leaveQueue(lease, from, candidate)
       // The rule `resign`.
       if (lease.reservedFor?.node === from && lease.reservedFor.candidate === candidate) lease.reservedUntilMs = NEVER
