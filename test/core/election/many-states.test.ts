@@ -91,3 +91,10 @@ it('does not show a tombstone to the previous release', () => {
   const [a, b] = votersWith(statesOf(1, TOMBSTONE), PREVIOUS_RELEASE)
   expect(answersTo(a, b, holdOf('job/0'))).toMatchObject([{ isVote: false, state: undefined }])
 })
+
+it('holds the lease of the voters for longer, since its renewals queue behind large snapshots', () => {
+  const [a] = votersWith(statesOf(1_000, new Uint8Array(4_096)))
+  a.command({ kind: 'autoVoters' })
+  const holds = a.bodies('election').flatMap(({ message }) => (message.kind === 'hold' ? message : []))
+  expect(holds[0]?.leaseMs).toBeGreaterThan(3_000)
+})

@@ -9,15 +9,19 @@ const LEASE_ROUND_TRIPS = 8
 /** The lease of a crashed holder must expire before the next command times out. */
 const LOCK_MS_MAX = 6_000
 
-/** The lease is kept short: if its holder crashes, the voters stay frozen until it expires. */
+/**
+ * The lease is kept short: if its holder crashes, the voters stay frozen until it expires. Its renewals queue behind
+ * snapshots, whose saved states need `transferMs`.
+ */
 export function lockConfiguration(
   ports: ElectionPorts,
   op: number,
   emit: (event: CandidateEvent) => void,
   now: Now,
+  transferMs = 0,
 ): Candidate {
   const neededMs = Math.ceil(LEASE_ROUND_TRIPS * quorumRoundTripMs(ports))
-  const leaseMs = Math.min(Math.max(neededMs, LEASE_MS_MIN), LOCK_MS_MAX)
+  const leaseMs = Math.min(Math.max(neededMs, LEASE_MS_MIN) + LEASE_ROUND_TRIPS * transferMs, LOCK_MS_MAX)
   return new Candidate(ports, { op, name: CONFIGURATION_LEASE, leaseMs }, emit, now)
 }
 

@@ -42,6 +42,8 @@ const ANSWER_WAIT_MS_MAX = 500
 const THOUSAND_RUNS_MS = 25
 /** A step with snapshots allows for this many in a row, since one node sends or receives them all. */
 const SNAPSHOTS_PER_STEP = 5
+/** Any lease time of the lock allows for this much transfer of saved states. */
+const UNEXPECTED_MS_MAX = 50
 
 export interface Goal {
   readonly nodes: readonly string[]
@@ -115,6 +117,8 @@ export class Reconfiguration implements VoterCall {
   readonly #ports: ReconfigurationPorts
   readonly #request: ReconfigurationRequest
   readonly #lock: Candidate
+  /** The transfer of saved states for which the lease time of the lock allows. */
+  readonly #expectedTransferMs: number
   /** The lock emits events from within its own methods, so they are queued to avoid reentrancy. */
   readonly #events: CandidateEvent[] = []
   #step: Step = { kind: 'locking' }
@@ -125,7 +129,14 @@ export class Reconfiguration implements VoterCall {
     this.#ports = ports
     this.#request = request
     this.#configuration = { isAutomatic: false, next: ports.voters.successorOf(ports.voters.seats), phase: OPEN }
-    this.#lock = lockConfiguration(ports, request.op, (event) => this.#events.push(event), now)
+    this.#expectedTransferMs = ports.statesTransferMs()
+    this.#lock = lockConfiguration(
+      ports,
+      request.op,
+      (event) => this.#events.push(event),
+      now,
+      this.#expectedTransferMs,
+    )
   }
 
   tick(now: Now): void {
@@ -191,6 +202,8 @@ export class Reconfiguration implements VoterCall {
     // Saving an unchanged configuration also corrects a voter that has missed the latest one.
     if (voters.consistsOf(goal.nodes) && goal.swept === undefined)
       this.#save({ isAutomatic: goal.isAutomatic }, now, (later) => this.#end(REACHED, later))
+    // A node without a seat may have learned of the states only from the votes. Its caller starts over, with a longer lease.
+    else if (this.#ports.statesTransferMs() > this.#expectedTransferMs + UNEXPECTED_MS_MAX) this.#end(OVERTAKEN, now)
     else this.#invite(goal, now)
   }
 

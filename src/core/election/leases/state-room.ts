@@ -30,9 +30,9 @@ export class StateRoom {
     this.#bySeat.clear()
   }
 
-  /** How long the states prolong the transfer of a snapshot. */
-  get transferMs(): number {
-    const usages = [NO_USAGE, ...this.#bySeat.values()]
+  /** How long the states prolong the transfer of a snapshot. `own` is the usage of this node's voter. */
+  transferMs(own: StateUsage = NO_USAGE): number {
+    const usages = [own, ...this.#bySeat.values()]
     const count = Math.max(...usages.map(storedCount))
     const bytes = Math.max(...usages.map(storedBytes))
     return Math.floor((THOUSAND_STATES_MS * count) / 1_000 + (MIB_MS * bytes) / MIB)
