@@ -28,6 +28,10 @@ export const leaseStates: Verb = defineVerb({
     ...YES_FLAG,
     ...CLIENT_FLAGS,
   },
+  hints: {
+    ERR_OVERLOADED: '`hearsay doctor` shows whether leases or deleted states are at their limit; retry later',
+    ERR_PROTOCOL: '`hearsay doctor` shows which nodes run another version',
+  },
   examples: [
     ['hearsay lease-states --prefix nightly/', 'list the states below nightly/'],
     ['hearsay lease-states del report', 'delete one state'],
