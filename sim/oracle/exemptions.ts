@@ -70,6 +70,8 @@ const TEXTS = {
     'an agreed call finds a value expired early, because the fastest clock has passed its expiry',
   writeBackAfterInterruption:
     'an agreed call gives a value a new version, because a call on its key was interrupted, or a voter has restarted or moved',
+  forgottenWriteOverPlainWrite:
+    'an interrupted agreed write replaces a plain one that a read has returned, because the voters have forgotten it',
   conditionOnRewrittenValue:
     'a failed condition on a version is not checked, because the value was written back under a second version',
   deletedCountStays:
@@ -139,6 +141,7 @@ export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
   deletedCountStays: 'or permanently if the deleting node crashes at that moment',
   misdatedDeviceChange: 'Exact times of offline changes',
   writeBackAfterInterruption: 'After an interrupted call, or a restart or change of the voters',
+  forgottenWriteOverPlainWrite: 'A plain write and an agreed one [can overwrite each other]',
   conditionOnRewrittenValue: '`ifVersion` fails',
   versionOfMergedValue: 'The version of a merged value [can decrease]',
   mirrorAtNodeBehind: 'If that node cannot catch up, reads, watches and mirrors [report it and then continue]',

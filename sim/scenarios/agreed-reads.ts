@@ -15,17 +15,20 @@ import { type Cast, call, hold, stalledWrite } from './agreed-races.ts'
 import type { StoryFamily } from './scenario.ts'
 
 const NODES = 4
-const LENGTH_MS = 16_000
+const LENGTH_MS = 20_000
 const FORMED_MS = 1_500
 const NAMED_MS = 2_500
 /** By this time, the writes from just after `NAMED_MS` are settled. */
-const SETTLED_MS = 7_000
+const SETTLED_MS = 11_000
+/** A forgotten write arrives at this time, before the last reads. */
+const ARRIVED_MS = 18_000
 const KEY_EVERY_MS = 1_500
 /** A plain key is written for this long, and read until its garbage has been collected. */
 const WRITTEN_MS = 1_200
 const READ_MS = 6_000
 const WRITES_PER_KEY = 3
 const READS_PER_KEY = 14
+const UNWRITTEN_KEY = 100
 
 const TURNS = [calm, restartInPartition, interruptedReads, swarm, twoWrites, lateRenewal, withheldWrite, swarm]
 
@@ -38,18 +41,27 @@ export const agreedReads: StoryFamily = {
     const [p = '', q = '', r = '', x = ''] = shuffled(rng, nodeNames(NODES))
     const turn = TURNS[seed % TURNS.length] ?? calm
     const voters: Step = { kind: 'voters', atMs: FORMED_MS, forMs: LENGTH_MS, nodes: [p, q, r] }
+    // A client connects elsewhere if its own node is not ready at the start.
+    const homes = [p, q, r, x].map((node): Step => ({ kind: 'move', atMs: FORMED_MS, client: clientOf(node), node }))
     const own = turn({ rng, p, q, r, x, key: 0, fsync: plan.fsync })
     const usual = turn === swarm ? plan.steps.filter(({ atMs }) => atMs >= NAMED_MS) : []
     const delayMs = turn === swarm ? plan.delayMs : { ...plan.delayMs, regions: [] }
-    return { ...plan, delayMs, core: { nodes: [], links: [] }, steps: [voters, ...usual, ...own].sort(byTime) }
+    return {
+      ...plan,
+      delayMs,
+      core: { nodes: [], links: [] },
+      steps: [voters, ...homes, ...usual, ...own].sort(byTime),
+    }
   },
 }
 
 const ms = ({ rng }: Cast, least: number, most: number): number => Math.round(between(rng, least, most))
 const anyNode = ({ rng, p, q, r, x }: Cast): string => anyOf(rng, [p, q, r, x])
 
+const clientOf = (node: string): string => node.replace('n', 'c')
+
 function plainWrite(cast: Cast, node: string, atMs: number, ttlMs?: number): Step {
-  const write = { atMs, client: node.replace('n', 'c'), key: AGREED_PREFIX + cast.key }
+  const write = { atMs, client: clientOf(node), key: AGREED_PREFIX + cast.key }
   if (ttlMs === undefined && cast.rng() < 0.5) return { kind: 'delete', ...write }
   const value = `plain ${Math.floor(cast.rng() * 2 ** 40)}`
   return ttlMs === undefined ? { kind: 'put', ...write, value } : { kind: 'put', ...write, value, ttlMs }
@@ -64,12 +76,12 @@ function reads(cast: Cast, nodes: readonly string[], fromMs: number, count: numb
 }
 
 /** Plain puts, puts that expire soon, and deletes on all nodes. */
-function calm(cast: Cast): readonly Step[] {
+function calm(cast: Cast, ttlShare = 0.3): readonly Step[] {
   const steps: Step[] = []
   for (let atMs = NAMED_MS, key = 0; atMs < LENGTH_MS - WRITTEN_MS; atMs += KEY_EVERY_MS, key++) {
     const ofKey = { ...cast, key }
     for (let count = 0; count < WRITES_PER_KEY; count++) {
-      const ttlMs = cast.rng() < 0.3 ? ms(cast, 50, 1_000) : undefined
+      const ttlMs = cast.rng() < ttlShare ? ms(cast, 50, 1_000) : undefined
       steps.push(plainWrite(ofKey, anyNode(cast), ms(cast, atMs, atMs + WRITTEN_MS), ttlMs))
     }
     const untilMs = Math.min(atMs + READ_MS, LENGTH_MS)
@@ -84,7 +96,7 @@ function swarm(cast: Cast): readonly Step[] {
   return calm(cast)
 }
 
-/** One node is cut off, and others restart. An agreed value that was settled by then keeps its version. */
+/** One node is cut off, and others restart. */
 function restartInPartition(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const away = anyOf(rng, [r, x])
@@ -92,14 +104,12 @@ function restartInPartition(cast: Cast): readonly Step[] {
   const atMs = ms(cast, SETTLED_MS, SETTLED_MS + 1_000)
   const order = shuffled(rng, others).slice(0, anyOf(rng, [1, 2, 3]))
   const restart = { atMs: atMs + 1_000, forMs: 3_000, order, everyMs: 700, downMs: 100, isOrderly: true }
-  const agreed = { ...cast, key: 100 }
   return [
-    ...calm(cast),
-    call(agreed, p, 'put', NAMED_MS),
+    // The removal of an expired value delays collection by itself.
+    ...calm(cast, anyOf(rng, [0, 0.3])),
     { kind: 'partition', atMs, forMs: LENGTH_MS - atMs, parts: [[away], others] },
     { kind: 'rollingRestart', ...restart },
-    ...reads(agreed, others, atMs, 4),
-    ...reads({ ...cast, key: 0 }, others, atMs, 4),
+    ...reads({ ...cast, key: UNWRITTEN_KEY }, others, atMs, 4),
   ]
 }
 
@@ -118,14 +128,15 @@ function interruptedReads(cast: Cast): readonly Step[] {
   return steps
 }
 
-/** Two writes expect the same version, and the voters restart. The older write arrives, and is read. */
+/** Two writes are stalled, and the voters restart. The older one, which may be plain, arrives and is read. */
 function twoWrites(cast: Cast): readonly Step[] {
   const { p, q, r, x } = cast
   const restartMs = SETTLED_MS + 1_300
+  const plain = [plainWrite(cast, p, SETTLED_MS), hold([p], [q, r, x], SETTLED_MS - 1, restartMs + 50)]
   return [
     call(cast, q, 'put', NAMED_MS),
-    ...stalledWrite(cast, p, SETTLED_MS, SETTLED_MS + 30, restartMs + 50),
-    ...stalledWrite(cast, x, SETTLED_MS + 1_100, SETTLED_MS + 1_130, LENGTH_MS),
+    ...(cast.rng() < 0.3 ? plain : stalledWrite(cast, p, SETTLED_MS, SETTLED_MS + 30, restartMs + 50)),
+    ...stalledWrite(cast, x, SETTLED_MS + 1_100, SETTLED_MS + 1_130, ARRIVED_MS),
     ...[p, q, r].map((node) => crash(node, restartMs)),
     ...reads(cast, [p, q, r], restartMs, 4),
   ]
@@ -137,7 +148,7 @@ function lateRenewal(cast: Cast): readonly Step[] {
   const expiryMs = SETTLED_MS + ms(cast, 500, 3_000)
   return [
     { ...call(cast, q, 'put', NAMED_MS), ttlMs: expiryMs - NAMED_MS },
-    ...stalledWrite(cast, x, SETTLED_MS, SETTLED_MS + 30, LENGTH_MS),
+    ...stalledWrite(cast, x, SETTLED_MS, SETTLED_MS + 30, ARRIVED_MS),
     ...[p, q, r].map((node) => crash(node, SETTLED_MS + 200)),
     ...reads(cast, [p, q, r], expiryMs, 4),
   ]

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { AgreedHistory, type Call, type CallEnd } from '../../sim/checkers/values/agreed-history.ts'
+import { MissedWrites } from '../../sim/checkers/values/missed-writes.ts'
 import { WriteBacks } from '../../sim/checkers/values/write-backs.ts'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'
 import type { Scene } from '../../sim/oracle/checker.ts'
@@ -107,5 +108,25 @@ describe('a failed condition on a value that was written back', () => {
 
   it('is excused if its node lacks that version', () => {
     expect(isChecked(WRITE_BACK, { writeCount: 2, lacksExpected: true })).toBe(false)
+  })
+})
+
+describe('an agreed write that arrives after a read has returned a plain one', () => {
+  function isExcused(coveredUpTo: number): boolean {
+    const ledger = new Ledger()
+    const record = { kind: 'write', origin: ORIGIN, upTo: VALUE.time, entries: [VALUE] } as const
+    ledger.stepped({ name: 'n1' } as SimNode, { kind: 'turn' }, [{ kind: 'append', index: 0, record }], 0)
+    const replica = { coverage: { versionVector: new VersionVector([[ORIGIN, coveredUpTo]]) } }
+    const missedWrites = new MissedWrites({ ledger } as Scene)
+    missedWrites.written({ host: { replica } } as SimNode, liveEntry(KEY, 20, 'n2/1/0/aaaaaaaaaa', Buffer.from('w')))
+    return missedWrites.lateWritesOf(KEY).some(({ fits }) => fits('v'))
+  }
+
+  it('is excused if its coordinator had missed that write', () => {
+    expect(isExcused(VALUE.time - 1)).toBe(true)
+  })
+
+  it('is checked if its coordinator had seen that write', () => {
+    expect(isExcused(VALUE.time)).toBe(false)
   })
 })

@@ -6,9 +6,10 @@
  */
 
 import { type Entry, isSameWrite, type WrittenEntry } from '../../../src/core/model/entry.ts'
-import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
+import { hlcFromUnixMs, unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { ElectionChange } from '../../../src/core/protocol/election-message.ts'
+import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { AgreeInput, Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
@@ -18,10 +19,14 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 import { AgreedHistory, type Call, type CallEnd, textOf } from './agreed-history.ts'
 import { AgreedKeys } from './agreed-keys.ts'
+import { MissedWrites } from './missed-writes.ts'
 import { agreedEntriesIn, WriteBacks } from './write-backs.ts'
 
 /** Many concurrent calls have too many orders to try. A user's program then gets the benefit of the doubt. */
 const USER_STATES_MAX = 20_000
+
+/** The log records that raise the collection floor regardless of the settled time. */
+const UNSETTLED_FLOORS: readonly LogRecord['kind'][] = ['earlyFloor', 'cacheFloor', 'commit', 'reconciled']
 
 /** An agreed call in progress, and the clocks of its node when it began, in Unix ms. */
 interface OpenCall {
@@ -37,13 +42,14 @@ export class AgreedCalls extends SceneChecker implements Checker {
     'all agreed calls of a key fit one order that respects their beginnings and ends, in which a value keeps its version and its lifetime'
   readonly handles: Handles = {
     inputs: ['agree', 'write', 'agreement', 'nameVoters'],
-    effects: ['agreed', 'refuse', 'election', 'agreement'],
+    effects: ['agreed', 'refuse', 'election', 'agreement', ...UNSETTLED_FLOORS],
   }
   readonly #keys = new AgreedKeys(this.scene)
   /** Keyed by process and operation number. */
   readonly #open = new Map<string, OpenCall>()
   /** The keys on which an agreed write was attempted. */
   readonly #written = new Set<string>()
+  readonly #missedWrites = new MissedWrites(this.scene)
   readonly #writeBacks = new WriteBacks(this.scene)
   /** Epoch → its first voters. */
   readonly #voters = new Map<number, string>()
@@ -65,7 +71,11 @@ export class AgreedCalls extends SceneChecker implements Checker {
       for (const message of input.message.body.messages) this.#writeBacks.received(node.name, message)
     if (this.#open.size > 0) this.#latestHybridMs = Math.max(this.#latestHybridMs, hybridMsOf(node))
     for (const effect of effects) this.#observe(node, effect)
-    if (this.#open.size > 0) for (const entry of agreedEntriesIn(node, input, effects)) this.#checkSparing(node, entry)
+    if (this.#open.size === 0) return
+    for (const entry of agreedEntriesIn(node, input, effects)) {
+      this.#checkSparing(node, entry)
+      this.#missedWrites.written(node, entry)
+    }
   }
 
   replayed(node: SimNode): void {
@@ -80,6 +90,9 @@ export class AgreedCalls extends SceneChecker implements Checker {
       if (isLinearizable(history.registerCalls('trueTime'), statesMax)) continue
       const byFastestClock = history.registerCalls('fastestClock')
       if (this.isExempt('agreedExpiryByFastestClock', isLinearizable(byFastestClock, statesMax))) continue
+      const lateWrites = this.#writeBacks.mayHaveDoubts ? this.#missedWrites.lateWritesOf(key) : []
+      const fitsWithLateWrites = lateWrites.length > 0 && isLinearizable([...byFastestClock, ...lateWrites], statesMax)
+      if (this.isExempt('forgottenWriteOverPlainWrite', fitsWithLateWrites)) continue
       throw this.broken(`the calls of ${key} fit no order:\n  ${byFastestClock.map(({ words }) => words).join('\n  ')}`)
     }
   }
@@ -91,11 +104,16 @@ export class AgreedCalls extends SceneChecker implements Checker {
     else if (effect.kind === 'send' && effect.message.body.kind === 'agreement') {
       for (const message of effect.message.body.messages)
         for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
-    } else if (effect.kind === 'append' && effect.record.kind === 'election') {
-      if (this.#keys.hasAny && takesSeat(effect.record.change)) this.#writeBacks.forgot(node.name, unixMsOf(node))
-      this.#checkFirstVoters(node, effect.record.change)
-    } else if (effect.kind === 'append' && effect.record.kind === 'write')
-      for (const entry of effect.record.entries) this.#checkWriteBack(node, entry)
+    } else if (effect.kind === 'append') this.#observeRecord(node, effect.record)
+  }
+
+  #observeRecord(node: SimNode, record: LogRecord): void {
+    if (record.kind === 'election') {
+      if (this.#keys.hasAny && takesSeat(record.change)) this.#writeBacks.forgot(node.name, unixMsOf(node))
+      this.#checkFirstVoters(node, record.change)
+    } else if (record.kind === 'write') for (const entry of record.entries) this.#checkWriteBack(node, entry)
+    else if ('floor' in record && UNSETTLED_FLOORS.includes(record.kind))
+      this.#writeBacks.mayLackGarbageUpTo(record.floor)
   }
 
   #beginAgreed(node: SimNode, { op, key, changes }: AgreeInput, { wallMs }: Now): void {
@@ -155,7 +173,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
   #checkSparing(node: SimNode, entry: Entry): void {
     const { key } = entry
     if (this.#written.has(key)) return
-    if (this.isExempt('writeBackAfterInterruption', this.#writeBacks.mayHaveOpenRange(key))) return
+    const isExcused = entry.kind === 'tombstone' && this.#writeBacks.mayMissCollectedDelete(node)
+    if (this.isExempt('writeBackAfterInterruption', isExcused)) return
     const what = entry.kind === 'live' ? `"${textOf(entry)}"` : 'a tombstone'
     throw this.broken(`a read at ${node.name} writes ${what} to ${key}, on which no agreed write was attempted`)
   }
@@ -179,7 +198,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
     return !this.#keys.hasAny && (lists.some(isNamed) || this.scene.hasUserProgram)
   }
 
-  #checkFirstVoters({ name, host }: SimNode, change: ElectionChange): void {
+  #checkFirstVoters(node: SimNode, change: ElectionChange): void {
+    const { name, host } = node
     if (change.kind === 'incoming') this.#successors.add(change.epoch)
     const { epoch = 0, holders = [] } = host?.replica.voting.election.seats ?? {}
     if (epoch === 0 || this.#voters.has(epoch) || this.#successors.has(epoch)) return
@@ -188,6 +208,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (other !== undefined && !this.isExempt('votersNamedApart', this.#mayBeNamedApart([voters, other])))
       throw this.broken(`${name} knows the voters ${voters}, and another node ${other}`)
     this.#voters.set(epoch, voters)
+    this.#writeBacks.mayLackGarbageUpTo(hlcFromUnixMs(hybridMsOf(node)))
   }
 }
 

@@ -31,6 +31,8 @@ export class WriteBacks {
   readonly #assumedUpTo = new Map<string, number>()
   /** The latest end of any requested range, HLC. */
   #latestEnd = 0
+  /** The highest collection floor that did not have to wait for a settled time, HLC. */
+  #unsettledFloor = 0
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -60,9 +62,23 @@ export class WriteBacks {
     this.#assumedUpTo.set(node, Math.max(end, this.#assumedUpTo.get(node) ?? 0))
   }
 
-  mayHaveOpenRange(key: string): boolean {
+  /** Called when the first voters are selected, and when a node collects early or adopts a floor. `time`: HLC. */
+  mayLackGarbageUpTo(time: number): void {
+    this.#unsettledFloor = Math.max(this.#unsettledFloor, time)
+  }
+
+  /** Whether a voter has restarted or moved, or a range was interrupted. */
+  get mayHaveDoubts(): boolean {
     const isAssumed = [...this.#scene.ledger.voters].some((voter) => this.#assumedUpTo.has(voter))
-    return isAssumed || this.#interrupted.some((range) => range.key === key)
+    return isAssumed || this.#interrupted.length > 0
+  }
+
+  /** Whether a node has had a reason to collect garbage that is newer than the settled time of this coordinator. */
+  mayMissCollectedDelete({ host }: SimNode): boolean {
+    const { machines, wasAnyClockFarAhead } = this.#scene
+    const isFloorAhead = this.#unsettledFloor > (host?.replica.state.settled.time ?? 0)
+    const mayHaveStalled = wasAnyClockFarAhead || machines.some(hasForgottenMember)
+    return this.mayHaveDoubts && (isFloorAhead || mayHaveStalled)
   }
 
   /** `former`: the earlier entries of the value that is written back, including touches. */
@@ -86,6 +102,10 @@ export class WriteBacks {
     this.#unfinished.set(id, { key, end })
     this.#latestEnd = Math.max(this.#latestEnd, end)
   }
+}
+
+function hasForgottenMember({ host }: SimNode): boolean {
+  return host !== undefined && host.replica.membership.forgottenRuns.all().length > 0
 }
 
 /**

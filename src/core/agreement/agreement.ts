@@ -9,10 +9,12 @@ import type { Refusal } from '../errors.ts'
 import type { OriginId } from '../model/origin.ts'
 import { type Delete, MOVE_AFTER_MS, type Put, WAIT_MS_MAX } from '../model/write-request.ts'
 import { AGREEMENT_MESSAGES_MAX, type AgreementBody, type AgreementMessage } from '../protocol/agreement-message.ts'
+import { RELEASE } from '../protocol/release.ts'
 import type { AgreeInput, Input, Now } from '../protocol/step.ts'
 import { detachedValue } from '../store/table/detached-values.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 import { Coordinator } from './coordinator.ts'
+import { withoutDoubts } from './doubts.ts'
 import type { GrantedRanges } from './granted-ranges.ts'
 import type { Call } from './key-calls.ts'
 import { RangeVoter } from './range-voter.ts'
@@ -215,13 +217,21 @@ export class Agreement {
   #flush(): void {
     const { node, election, publish } = this.#parts
     if (this.#outbox.size > 0) publish()
-    for (const [to, all] of this.#outbox) {
+    for (const [to, queued] of this.#outbox) {
+      const all = this.#knowsDoubts(to) ? queued : queued.map(withoutDoubts)
       for (let at = 0; at < all.length && node.reaches(to); at += AGREEMENT_MESSAGES_MAX) {
         const messages = all.slice(at, at + AGREEMENT_MESSAGES_MAX)
         node.effects.send([to], { kind: 'agreement', clock: node.state.clock.last, seats: election.seats, messages })
       }
     }
     this.#outbox.clear()
+  }
+
+  /** A run that this node has not met yet may be a downgrade. */
+  #knowsDoubts(name: string): boolean {
+    const { metMembers, membership } = this.#parts.node
+    const member = membership.members.get(name)
+    return member !== undefined && metMembers.isCurrent(member) && (metMembers.releaseOf(name) ?? 0) >= RELEASE
   }
 }
 

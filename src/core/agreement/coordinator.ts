@@ -9,6 +9,7 @@ import { type Entry, isNeverVisible, isSameEntry, isSameWrite, type Version, val
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
+import { mayBeContradicted, settledTimeOf } from './doubts.ts'
 import { RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 import { type Call, KeyCalls } from './key-calls.ts'
 
@@ -239,13 +240,16 @@ export class Coordinator {
     const { node, election } = this.#ports
     const { state } = node
     const held = state.store.borrow(this.key)
+    const hasExpired = held !== undefined && state.noticeExpired(held, now)
     // The rule `expiry`.
-    const needsRemoval = held !== undefined && !isNeverVisible(held) && state.noticeExpired(held, now)
-    // The rule `open`.
-    const closed = new Map([...tally.covered].filter(([, grant]) => !grant.isOpen))
+    const needsRemoval = hasExpired && !isNeverVisible(held)
+    const grants = [...tally.covered.values()]
+    const floor = state.floorOf(this.key)
+    const settledTime = settledTimeOf(state.settled.time, grants)
+    const closed = closedGrantsOf(tally, mayBeContradicted({ held, hasExpired, floor, settledTime }, grants))
     const isClosed = closed.size >= election.quorumSize
     // The rule `gone`.
-    const isGone = held === undefined && state.floorOf(this.key) <= (node.stableTime() ?? 0)
+    const isGone = held === undefined && floor <= Math.max(node.stableTime() ?? 0, settledTime)
     // The rule `same`.
     const agreeing = [...closed].filter(([, grant]) => isGone || isSameWrite(grant.held, held))
     const isAgreed = !needsRemoval && agreeing.length >= election.quorumSize
@@ -354,8 +358,17 @@ export class Coordinator {
 
 function requestOf(key: string, phase: Asking | Confirming): AgreementMessage {
   const { attempt } = phase
-  if (phase.kind === 'asking') return { kind: 'ask', key, attempt, begin: phase.begin }
-  return { kind: 'confirm', key, attempt, version: phase.version }
+  if (phase.kind === 'confirming') return { kind: 'confirm', key, attempt, version: phase.version }
+  const { begin, calls } = phase
+  // The rule `reading`.
+  const isForReads = begin !== undefined && calls.every(({ changes }) => changes.length === 0)
+  return { kind: 'ask', key, attempt, begin, isForReads }
+}
+
+/** The rule `open`: by voter, the grants without a range that could still contradict the result. */
+function closedGrantsOf({ covered }: Tally, heedsDoubts: boolean): ReadonlyMap<string, Grant> {
+  const isHarmless = ({ doubts }: Grant): boolean => !heedsDoubts && doubts?.isOnlyDoubt === true
+  return new Map([...covered].filter(([, grant]) => !grant.isOpen || isHarmless(grant)))
 }
 
 /** A voter without an entry may have collected this one, and would then never fetch it again. */

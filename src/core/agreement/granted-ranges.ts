@@ -28,6 +28,10 @@ interface TimestampRange {
   isFinished: boolean
   /** The latest end of an earlier range that was not finished. */
   readonly openUntil: number
+  /** Whether all calls of its attempt are reads. */
+  readonly isForReads: boolean
+  /** Like `openUntil`, but without ranges that are forgotten or served only reads. */
+  readonly interruptedUntil: number
   obstacle?: Obstacle
 }
 
@@ -67,9 +71,12 @@ export class GrantedRanges {
   }
 
   /** Returns whether the voter grants the range. The rule `order`. */
-  grant(key: string, attempt: number, begin: number): boolean {
+  grant(key: string, attempt: number, begin: number, isForReads: boolean): boolean {
     if (begin < Math.max(this.#floor, this.#find(key)?.end ?? 0)) return false
-    const range = { attempt, begin, end: begin + RANGE_LENGTH, isFinished: false, openUntil: this.openUntil(key) }
+    const openUntil = this.openUntil(key)
+    const interruptedUntil = this.interruptedUntil(key)
+    const end = begin + RANGE_LENGTH
+    const range = { attempt, begin, end, isFinished: false, openUntil, isForReads, interruptedUntil }
     this.#former.delete(key)
     this.#latest.set(key, range)
     this.latestEnd = Math.max(this.latestEnd, range.end)
@@ -108,6 +115,14 @@ export class GrantedRanges {
     const range = this.#find(key)
     if (range === undefined) return this.#forgottenOpenUntil
     return range.isFinished ? range.openUntil : Math.max(range.openUntil, range.end)
+  }
+
+  /** The same for the open ranges that this voter remembers, and that a write has asked for. */
+  interruptedUntil(key: string): number {
+    const range = this.#find(key)
+    if (range === undefined) return 0
+    const mayHaveWrite = !range.isFinished && !range.isForReads
+    return mayHaveWrite ? Math.max(range.interruptedUntil, range.end) : range.interruptedUntil
   }
 
   #find(key: string): TimestampRange | undefined {

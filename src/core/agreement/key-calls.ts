@@ -4,6 +4,7 @@
  */
 
 import type { Refusal } from '../errors.ts'
+import { isEvictable } from '../model/cache-keys.ts'
 import { type Entry, isSameEntry, shownEntry, type Version, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import { type Delete, meetsCondition, type Put } from '../model/write-request.ts'
@@ -92,7 +93,7 @@ export class KeyCalls {
         ? ({ kind: 'putUntil', key, value: former.value, expiresAt: former.expiresAt } as const)
         : ({ kind: 'delete', key } as const)
     // Reading a cached value must not exempt it from eviction.
-    const isAgreed = former?.kind !== 'live' || former.isAgreed === true
+    const isAgreed = former?.kind !== 'live' || !isEvictable(this.#ports.node.options.evictPrefixes, former)
     if (!this.#ports.writes.writeWithin(change, end, now, isAgreed)) return false
     this.#written = this.#held
     for (const [call, { outcome, entry }] of this.#results)

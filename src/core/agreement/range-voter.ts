@@ -5,7 +5,7 @@
 
 import { DRAIN_MS } from '../election/base/election-ports.ts'
 import { type Version, valueVersionOf } from '../model/entry.ts'
-import type { AgreementMessage, Ask, Confirm } from '../protocol/agreement-message.ts'
+import type { AgreementMessage, Ask, Confirm, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -60,12 +60,12 @@ export class RangeVoter {
     return this.#unlogged.length > 0
   }
 
-  ask(from: string, { key, attempt, begin }: Ask, now: Now): void {
+  ask(from: string, { key, attempt, begin, isForReads = false }: Ask, now: Now): void {
     if (!this.#ports.election.mayGrant) {
       this.#denyDuringFreeze(from, { key, attempt, begin }, now)
       return
     }
-    const { store, clock, floor } = this.#ports.node.state
+    const { clock } = this.#ports.node.state
     const incarnation = this.#timestamp(now)
     const isTooFarAhead = (begin ?? 0) > clock.limit(now.wallMs)
     if (incarnation === undefined || isTooFarAhead) {
@@ -73,18 +73,25 @@ export class RangeVoter {
       return
     }
     clock.observe(begin ?? 0, now.wallMs)
-    const held = store.heldWithoutValue(key)
-    const openUntil = this.#ranges.openUntil(key)
-    // A late write overrides a touch of an older value, so compare with the value's version, not the touch's.
-    const isOpen = openUntil > (held ? valueVersionOf(held).time : 0) && openUntil > (this.#stableTime() ?? 0)
-    if (begin === undefined || this.#ranges.grant(key, attempt, begin)) {
-      this.#answer(from, { kind: 'grant', key, attempt, incarnation, held, floor, isOpen }, held, begin)
+    const report = this.#reportOn(key)
+    if (begin === undefined || this.#ranges.grant(key, attempt, begin, isForReads)) {
+      this.#answer(from, { kind: 'grant', key, attempt, incarnation, ...report }, report.held, begin)
       return
     }
     const { end, sinceMs, untilMs } = this.#ranges.obstacle(key, clock.now(now.wallMs), now.monoMs)
     // A hybrid clock that has followed a faster one stalls until real time catches up, so advance it explicitly.
     if (now.monoMs >= untilMs) clock.observe(end, now.wallMs)
     this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: Math.floor(now.monoMs - sinceMs) })
+  }
+
+  #reportOn(key: string): Pick<Grant, 'held' | 'floor' | 'isOpen' | 'doubts'> {
+    const { state } = this.#ports.node
+    const held = state.store.heldWithoutValue(key)
+    // A late write overrides a touch of an older value, so compare with the value's version, not the touch's.
+    const closedUntil = Math.max(held ? valueVersionOf(held).time : 0, this.#stableTime() ?? 0)
+    const isOpen = this.#ranges.openUntil(key) > closedUntil
+    const isOnlyDoubt = isOpen && this.#ranges.interruptedUntil(key) <= closedUntil
+    return { held, floor: state.floorOf(key), isOpen, doubts: { isOnlyDoubt, settledTime: state.settled.time } }
   }
 
   #denyDuringFreeze(to: string, { key, attempt, begin }: Omit<Ask, 'kind'>, { monoMs }: Now): void {

@@ -6,8 +6,6 @@ import { isAbove } from './forgotten-runs.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
 export class MetMembers {
-  /** Whether a peer with `evictPrefixes` has linked since the start. */
-  hasEvictingPeer = false
   /** Member name → the latest run of the process that this node has met last, and the release of that process. */
   readonly #known = new Map<string, { run: OriginId; readonly release: Release }>()
 

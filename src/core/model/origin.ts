@@ -6,6 +6,7 @@
  * are ordered by (run, random), never by birth.
  */
 
+import { HLC_PER_MS } from './hybrid-clock.ts'
 import type { Rng } from './rng.ts'
 
 /** `name/run/birth/random`; run and birth in base 36. At most 128 characters. */
@@ -82,6 +83,22 @@ export function aheadOrigin(run: Origin, aheadBy: number): OriginId {
 export function aheadByOf(id: OriginId): number {
   const birth = birthOf(id)
   return Number.isInteger(Math.log2(birth)) ? birth : 0
+}
+
+/**
+ * The counter in the birth of a run that flags all its agreed writes. Up to 0.9.0, runs did so only in a cluster with a
+ * cache, and their births have the counter of a clock that has just started: 0, unless it is following a faster one.
+ */
+const FLAGGING_COUNTER = 2_749
+
+/** The first birth from `time` on that marks a run as one that flags all its agreed writes. */
+export function flaggingBirth(time: number): number {
+  return time + ((HLC_PER_MS + FLAGGING_COUNTER - (time % HLC_PER_MS)) % HLC_PER_MS)
+}
+
+/** Whether every entry of this origin without the flag is a plain write. Agreed writes are never ahead of the clock. */
+export function flagsAgreedWrites(id: OriginId): boolean {
+  return birthOf(id) % HLC_PER_MS === FLAGGING_COUNTER || aheadByOf(id) > 0
 }
 
 /** The random letters in a valid origin string, which no other run has. */

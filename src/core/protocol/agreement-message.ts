@@ -16,6 +16,8 @@ export interface Ask extends OfAttempt {
   readonly kind: 'ask'
   /** The range starts just after this time; `undefined` for a read without a range. */
   readonly begin: number | undefined
+  /** Whether the range serves only reads. */
+  readonly isForReads?: boolean
 }
 
 /** Everything that a grant reports is durable on the voter. */
@@ -25,10 +27,19 @@ export interface Grant extends OfAttempt {
   readonly incarnation: number
   /** The version of the voter's entry. */
   readonly held: Version | undefined
-  /** The collection floor of the voter. */
+  /** The collection floor of the voter for this key. */
   readonly floor: number
   /** Whether an earlier range may still produce a write that is newer than the voter's value. */
   readonly isOpen: boolean
+  /** Nodes of 0.9 neither send nor receive this. */
+  readonly doubts?: Doubts | undefined
+}
+
+export interface Doubts {
+  /** Whether the grant is open only because of ranges that the voter has forgotten, or that served only reads. */
+  readonly isOnlyDoubt: boolean
+  /** The settled time of the voter. */
+  readonly settledTime: number
 }
 
 export interface Denial extends OfAttempt {

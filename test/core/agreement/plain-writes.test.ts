@@ -1,9 +1,9 @@
 /** An agreed read leaves alone the plain writes that it has not seen. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
-import { deliverAll, deliverSent, linkAll, passTime, type ReplicaBench } from '../replica-bench.ts'
+import { deliverAll, deliverSent, linkAll, passTime, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { create, outcome, readAgreed, voters } from './agreed-bench.ts'
 
 function heal(...nodes: readonly ReplicaBench[]): void {
@@ -13,15 +13,8 @@ function heal(...nodes: readonly ReplicaBench[]): void {
 
 /** Runs heartbeats until `collector` alone has collected the garbage of the key. */
 function collectAt(collector: ReplicaBench, ...others: readonly ReplicaBench[]): void {
-  const all = [collector, ...others]
-  for (let round = 0; round < 2; round++) {
-    for (const node of all) node.advance(1_200)
-    deliverAll(...all)
-    for (const node of all) node.sync()
-  }
-  for (const node of others) node.advance(1_200)
-  deliverAll(...all)
-  for (let round = 0; round < 3 && collector.replica.store.held('k') !== undefined; round++) collector.advance(1_200)
+  for (const { replica } of others) vi.spyOn(replica.memory, 'collect').mockReturnValue()
+  runHeartbeats(12, collector, ...others)
   expect(collector.replica.store.held('k')).toBeUndefined()
   for (const node of others) expect(node.replica.store.held('k')).toBeDefined()
 }
@@ -112,6 +105,27 @@ describe('an agreed read of a deleted key', () => {
       for (const node of [a, b]) node.sync()
     }
     expect(outcome(a, op)).toBe('')
+    heal(a, b, c)
+    expect(a.read('k')).toBe('new')
+  })
+})
+
+describe('an agreed read after an interrupted one', () => {
+  it('spares a put that it has not seen', () => {
+    const [a, b, c] = voters()
+    a.write('k', 'old', 100)
+    run(300, a, b, c)
+    c.agree('k')
+    const asksForRange = ({ message: { body } }: (typeof c.sent)[number]): boolean =>
+      body.kind === 'agreement' && body.messages.some((one) => one.kind === 'ask' && one.begin !== undefined)
+    while (!c.sent.some(asksForRange)) {
+      deliverSent(a, b, c)
+      for (const node of [a, b, c]) node.advance(1)
+    }
+    deliverSent(a, b, c)
+    isolate(c, a, b)
+    c.write('k', 'new')
+    expect(readAgreed(a, b)).toBe('')
     heal(a, b, c)
     expect(a.read('k')).toBe('new')
   })

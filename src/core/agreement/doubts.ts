@@ -1,0 +1,41 @@
+/**
+ * Decides whether a read must heed a *doubt*: a range that a voter has forgotten, or that served only reads. A late
+ * write from such a range may take effect after the read, like any write of unknown outcome. That breaks the order of
+ * agreed calls only if its author had missed the agreed write or the expiry on which the result depends.
+ */
+
+import { collectableFrom, type Entry, mayBeAgreed, valueVersionOf } from '../model/entry.ts'
+import type { AgreementMessage, Grant } from '../protocol/agreement-message.ts'
+
+/** What the coordinator has of the key. Times are HLC. */
+interface OwnView {
+  readonly held: Entry | undefined
+  readonly hasExpired: boolean
+  /** Its collection floor for this key. */
+  readonly floor: number
+  readonly settledTime: number
+}
+
+/** The rule `settled`: a coordinator that has the writes which `grants` report may use the time of their voters. */
+export function settledTimeOf(ownTime: number, grants: readonly Grant[]): number {
+  return Math.max(ownTime, ...grants.map(({ doubts }) => doubts?.settledTime ?? 0))
+}
+
+/** The rule `doubt`. */
+export function mayBeContradicted(own: OwnView, grants: readonly Grant[]): boolean {
+  const { held, hasExpired, settledTime } = own
+  const writtenAt = held === undefined ? 0 : valueVersionOf(held).time
+  // The rule `absent`: a node without an entry may have collected an agreed delete.
+  const floors = [own, ...grants].filter((party) => party.held === undefined).map(({ floor }) => floor)
+  if (floors.some((floor) => floor > Math.max(settledTime, writtenAt))) return true
+  if (held === undefined || !mayBeAgreed(held)) return false
+  // The rule `end`: a late renewal has seen the value, but not its expiry.
+  const changedAt = hasExpired ? collectableFrom(held) : writtenAt
+  return changedAt > settledTime
+}
+
+/** For a node of the previous release, to which every open range counts. */
+export function withoutDoubts(message: AgreementMessage): AgreementMessage {
+  if (message.kind === 'ask') return { ...message, isForReads: false }
+  return message.kind === 'grant' ? { ...message, doubts: undefined } : message
+}
