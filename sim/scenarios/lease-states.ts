@@ -145,7 +145,7 @@ async function workAtRandom(program: Program, node: string): Promise<void> {
   const calls: readonly ((name: string) => Promise<unknown>)[] = [
     (name) => hold(name, (lease) => lease.save(program.now())),
     (name) => hold(name, () => program.sleep(rng() * 300)),
-    (name) => client.deleteLeaseState(name, options).then(() => program.count('statesDeleted')),
+    (name) => client.deleteLeaseState(name, options),
     () => client.leaseStates(options),
   ]
   for (const [fromMs, untilMs] of BUSY_SPANS_MS) {
