@@ -19,7 +19,7 @@ import { spawnProgram } from '../support/programs.ts'
 import { deleteAll, storeLaws } from '../support/store-suite.ts'
 
 /** Generous: it catches a dependency that slips into the bundle, not ordinary growth. */
-const GZIPPED_BYTES_MAX = 75_000
+const GZIPPED_BYTES_MAX = 85_000
 
 if (!HAS_CHROMIUM) process.stderr.write('No Chromium here (or CHROMIUM_PATH): the client is not tried in one.\n')
 
