@@ -124,6 +124,21 @@ describeTogether('a lease', () => {
     expect(held.isHeld).toBe(false)
   })
 
+  it('keeps the state that its leader saves while the node leaves', async () => {
+    const [a, b] = await startCluster('ab')
+    await a.setVoters(['a'])
+    const begun = Promise.withResolvers<void>()
+    const saveLast = async (lease: Lease): Promise<void> => {
+      begun.resolve()
+      await lease.ended
+      await lease.save(42)
+    }
+    const work = b.lead('job', saveLast, LEASE)
+    await begun.promise
+    await Promise.all([b.leave(), work])
+    expect((await a.acquire('job', BEFORE_ITS_END)).state).toBe(42)
+  })
+
   it('is granted and keeps its state after other nodes have taken the seats of most voters', async () => {
     const [a, b] = await startCluster('abcde')
     await a.setVoters(['a', 'b', 'c'])

@@ -33,6 +33,7 @@ export class HeldLease<V> implements Lease<V> {
   #deadlineWallMs = 0
   #isOver = false
   #hasResigned = false
+  #wasReleasedInTime = false
   #resigned: Promise<void> | undefined
   #state: Uint8Array | undefined
   #hasSaved = false
@@ -70,6 +71,11 @@ export class HeldLease<V> implements Lease<V> {
   /** Whether the lease has been exclusive up to now, even if its work has been told to stop. */
   get isKept(): boolean {
     return !this.#hasResigned && this.#untilDeadlineMs() > 0
+  }
+
+  /** Whether the lease has ended in any way other than a timely `release`. */
+  get isLost(): boolean {
+    return this.#isOver ? !this.#wasReleasedInTime : !this.isKept
   }
 
   get leftMs(): number {
@@ -143,6 +149,7 @@ export class HeldLease<V> implements Lease<V> {
 
   async release(): Promise<void> {
     if (!this.#controller.signal.aborted) this.isReleased = true
+    this.#wasReleasedInTime = !this.isLost
     this.#end(new HearsayError('ERR_LEASE_LOST', `the lease ${this.name} was released`))
     await this.#resigned
   }

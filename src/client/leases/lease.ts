@@ -88,8 +88,9 @@ export interface Elections<V = unknown> {
    * lease and reject the call. `signal` and `timeout` end only the wait for the lease.
    *
    * `close` aborts the signal of the lease, and keeps the store open until `work` has ended: for up to three seconds, or
-   * one if `work` has never checked its lease. Without a result, the call then fails with `ERR_CLOSED`. A program that
-   * does not await it need not catch this, and gets a warning if a call of `work` came too late.
+   * one if `work` has never checked its lease. The loss of any lease of the store ends this time early. Then calls fail,
+   * and `work` has three more seconds to end, or its lease is left to expire. Without a result, `lead` fails with
+   * `ERR_CLOSED`. A program that does not await it need not catch this, and gets a warning if a call of `work` came too late.
    */
   lead<T>(name: string, work: (lease: Lease<V>) => T | Promise<T>, options?: LeaseOptions): Promise<T>
   /**

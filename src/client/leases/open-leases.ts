@@ -2,24 +2,24 @@
  * The leases of one store, and how they end when it closes. First the work of `lead` is told to stop, while the store
  * still serves it. Then the store refuses calls, which also ends work that relies on that, and the leases are released.
  *
- * Invariant: closing releases no lock while the store serves calls, and no lease whose work is still running.
+ * Invariants: closing releases no lock while the store serves calls, and no lease whose work is still running. A closing
+ * store serves no call after one of its leases is lost, because the aborted signal can no longer tell the holder.
  */
 
 import { HearsayError } from '../../core/errors.ts'
 import { closedError } from '../calls/call-options.ts'
+import type { GracePeriod } from '../calls/grace-period.ts'
 import type { HeldLease } from './held-lease.ts'
 import type { LeaseSource } from './lease-source.ts'
 
-/** How long the store stays open for the work of `lead`. */
+/** How long the store stays open for the work of `lead`, and how long the work has to end once calls fail. */
 const WORK_MS_MAX = 3_000
-/** The same for work that has never checked its lease. It may be a loop that only a failed call ends. */
+/** How long it stays open for work that has never checked its lease, such as a loop that only a failed call ends. */
 const UNAWARE_WORK_MS_MAX = 1_000
-/** Once calls fail, work has at least this long to end. */
-const LAST_MS = 500
 
 export interface LeaseClosing {
-  /** Tells the work of `lead` to stop. Resolves when the store may close; returns nothing if it may do so at once. */
-  stopWork(): Promise<void> | undefined
+  /** Tells the work of `lead` to stop. Returns nothing if the store may close at once. */
+  stopWork(): GracePeriod | undefined
   /** Call this when the store refuses calls. Releases all leases, but lets those of unfinished work expire. */
   closeLeases(): Promise<void>
 }
@@ -33,8 +33,6 @@ export class OpenLeases<V> implements LeaseClosing {
   readonly #works = new Map<HeldLease<V>, Promise<unknown>>()
   readonly #stopped = Promise.withResolvers<void>()
   #phase: 'open' | 'stopping' | 'closed' = 'open'
-  /** When the work was told to stop, monotonic ms. */
-  #toldMs = 0
 
   constructor(source: LeaseSource) {
     this.#source = source
@@ -46,7 +44,10 @@ export class OpenLeases<V> implements LeaseClosing {
 
   add(lease: HeldLease<V>): void {
     this.#held.add(lease)
-    lease.onOver = () => this.#held.delete(lease)
+    lease.onOver = () => {
+      this.#held.delete(lease)
+      if (this.#phase === 'stopping' && lease.isLost) this.#enter('closed')
+    }
   }
 
   /** The work may close the store before its first `await`, so it is registered before it begins. */
@@ -61,22 +62,25 @@ export class OpenLeases<V> implements LeaseClosing {
     }
   }
 
-  readonly stopWork = (): Promise<void> | undefined => {
-    if (this.#phase === 'open' && this.#works.size > 0) {
+  readonly stopWork = (): GracePeriod | undefined => {
+    if (this.#phase === 'open') {
+      const leaders = [...this.#works.keys()].filter((lease) => !lease.isLost)
+      if (leaders.length === 0) return undefined
       this.#enter('stopping')
-      void this.#awaitWork().then(this.#stopped.resolve)
+      void this.#awaitWork(leaders).then(this.#stopped.resolve)
     }
-    return this.#phase === 'stopping' ? this.#stopped.promise : undefined
+    return this.#phase === 'stopping' ? { ended: this.#stopped.promise, isOver: this.#isGraceOver } : undefined
   }
+
+  /** A lease may expire before its timer fires, for example while the process is busy or suspended. */
+  readonly #isGraceOver = (): boolean => this.#phase === 'closed' || [...this.#held].some((lease) => lease.isLost)
 
   readonly closeLeases = async (): Promise<void> => {
     this.#enter('closed')
-    this.#stopped.resolve()
     const locks = [...this.#held].filter((lease) => !this.#works.has(lease))
     const released = locks.map((lease) => lease.release())
     if (this.#works.size > 0) {
-      const leftMs = this.#toldMs + WORK_MS_MAX - this.#source.clock.monoMs()
-      await this.#untilFinished([...this.#works.values()], Math.max(LAST_MS, leftMs))
+      await this.#untilFinished([...this.#works.keys()], WORK_MS_MAX)
       for (const lease of this.#works.keys()) lease.abandon()
     }
     await Promise.all(released)
@@ -84,19 +88,20 @@ export class OpenLeases<V> implements LeaseClosing {
   }
 
   #enter(phase: 'stopping' | 'closed'): void {
-    if (this.#phase === 'open') this.#toldMs = this.#source.clock.monoMs()
     this.#phase = phase
+    if (phase === 'closed') this.#stopped.resolve()
     for (const fail of [...this.waiting]) fail(closedError())
     for (const lease of [...this.#held]) lease.interrupt(this.#works.has(lease) ? closedError() : endError(lease.name))
   }
 
-  async #awaitWork(): Promise<void> {
-    await this.#untilFinished([...this.#works.values()], UNAWARE_WORK_MS_MAX)
-    const aware = [...this.#works].filter(([lease]) => lease.wasChecked).map(([, finished]) => finished)
+  async #awaitWork(leaders: readonly HeldLease<V>[]): Promise<void> {
+    await this.#untilFinished(leaders, UNAWARE_WORK_MS_MAX)
+    const aware = leaders.filter((lease) => lease.wasChecked)
     await this.#untilFinished(aware, WORK_MS_MAX - UNAWARE_WORK_MS_MAX)
   }
 
-  async #untilFinished(works: readonly Promise<unknown>[], withinMs: number): Promise<void> {
+  async #untilFinished(leaders: readonly HeldLease<V>[], withinMs: number): Promise<void> {
+    const works = leaders.map((lease) => this.#works.get(lease))
     const late = Promise.withResolvers<void>()
     const cancel = this.#source.timers.after(withinMs, late.resolve)
     await Promise.race([late.promise, Promise.all(works)])

@@ -1,7 +1,7 @@
 /** `close` lets the work of `lead` finish, on a node and on a client. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Elections, Lease } from '../../../src/client/leases/lease.ts'
 import type { Store } from '../../../src/client/store/store.ts'
 import { startClient, startVoter } from '../../support/nodes.ts'
@@ -35,6 +35,30 @@ describe.each<[string, () => Promise<Leader>]>([
     const part = kv.sub('jobs/')
     const written = await closeDuring(kv, ({ ended }) => ended.then(() => part.put('progress', 42)))
     expect(written.acks).toBe(1)
+  })
+
+  it('serves the last write after the work has released its lease', async () => {
+    const kv = await open()
+    const written = Promise.withResolvers<unknown>()
+    await closeDuring(kv, async (lease) => {
+      await lease.ended
+      await lease.release()
+      written.resolve(kv.put('progress', 42))
+      await written.promise
+    }).catch(() => {})
+    expect(await written.promise).toHaveProperty('acks', 1)
+  })
+
+  it('refuses the last write if the lease has expired before its timer could fire', async () => {
+    const kv = await open()
+    const part = kv.sub('jobs/')
+    const written = closeDuring(kv, async ({ ended }) => {
+      await ended
+      await nextTurn()
+      using _suspended = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 2 * LEASE.leaseMs)
+      return part.put('progress', 42)
+    })
+    await expect(written).rejects.toMatchObject({ code: 'ERR_CLOSED' })
   })
 
   it('lets the work save its state', async () => {

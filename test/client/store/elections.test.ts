@@ -118,7 +118,7 @@ describe('a store that is about to close', () => {
     played.elections.lead('job', work).catch(() => {})
     const lock = await played.elections.acquire('lock')
     const mayClose = vi.fn()
-    void played.elections.stopWork()?.then(mayClose)
+    void played.elections.stopWork()?.ended.then(mayClose)
     return { ...played, time, lock, mayClose }
   }
   const never = (): Promise<never> => new Promise(() => {})
@@ -139,6 +139,16 @@ describe('a store that is about to close', () => {
     await time.advance(500)
     expect(lock.signal.aborted).toBe(true)
     expect(done).toEqual([])
+  })
+
+  it('stays open if other work had lost its lease before', async () => {
+    const time = new VirtualTime()
+    const { elections } = play(undefined, time)
+    void elections.lead('lost', never, { leaseMs: 2_000 })
+    void elections.lead('kept', never, { leaseMs: 60_000 })
+    await time.advance(0)
+    await time.advance(2_500)
+    expect(elections.stopWork()?.isOver()).toBe(false)
   })
 
   it('starts no new work', async () => {
