@@ -91,6 +91,18 @@ it('runs the command with --timeout 0 only if the lease is free', async () => {
   await expect.poll(line).toEqual(ends(4, 'ERR_LEASE_HELD'))
 })
 
+it('does not run a cron job whose run the voters have no room to record', async () => {
+  const node = await startVoter()
+  const fill = (name: string) => node.lead(name, (lease) => lease.save('x'.repeat(4_090)), { leaseMs: 60_000 })
+  for (let batch = 0; batch < 11; batch++)
+    await Promise.allSettled(Array.from({ length: 200 }, (_, at) => fill(`full/${batch}/${at}`)))
+  const file = join(scratchFolder(), 'ran')
+  const job = script("fs.writeFileSync(process.argv[1], '')", file)
+  const { code } = await run(['elect', 'job', '--once-in', '12h', '--url', node.url, '--', ...job])
+  expect(existsSync(file)).toBe(false)
+  expect(code).not.toBe(0)
+})
+
 // This test sets the clock of the process, so it runs alone.
 it('runs a cron job on one machine, and on the next one if it fails', async () => {
   const { url } = await startVoter()

@@ -24,6 +24,8 @@ import { plain } from '../terminal/style.ts'
 const STOP_SHARE = 1 / 4
 const KILL_SHARE = 1 / 10
 const CHECK_MS = 50
+/** The length of a state with a time of 13 digits. The voters always have room for a state that does not grow. */
+const STATE_BYTES = 25
 
 export const elect: Verb = defineVerb({
   name: 'elect',
@@ -93,6 +95,8 @@ export const elect: Verb = defineVerb({
         try {
           if (signals.length > 0) return codeAfter(signals)
           if (onceInMs !== undefined && hasRun(lease, askedMs, onceInMs, io)) return EXIT.ok
+          if (onceInMs !== undefined && !(await reserveState(lease))) continue
+          if (signals.length > 0) return codeAfter(signals)
           const beganMs = Date.now()
           const env = { ...process.env, HEARSAY_FENCE: String(lease.token) }
           group = startCommand(command, env, io)
@@ -136,8 +140,26 @@ function latestRun({ name, state }: Lease<Uint8Array>): number {
   throw new HearsayError('ERR_NOT_ALLOWED', `another program keeps its state under the lease ${name}: use another name`)
 }
 
+function stateOfRun(beganMs: number): Uint8Array {
+  return Buffer.from(JSON.stringify({ beganMs }).padEnd(STATE_BYTES))
+}
+
+/**
+ * Before the first run, saves one that lies far in the past. This throws if the voters have no room for a further state,
+ * in which case every invocation would run the job. Returns false if the lease was lost meanwhile.
+ */
+async function reserveState(lease: Lease<Uint8Array>): Promise<boolean> {
+  try {
+    if (lease.state === undefined) await lease.save(stateOfRun(0))
+    return true
+  } catch (error) {
+    if ((error as HearsayError).code !== 'ERR_LEASE_LOST') throw error
+    return false
+  }
+}
+
 async function saveRun(lease: Lease<Uint8Array>, beganMs: number, io: VerbIo): Promise<void> {
-  await lease.save(Buffer.from(JSON.stringify({ beganMs }))).catch(({ code, message }: HearsayError) => {
+  await lease.save(stateOfRun(beganMs)).catch(({ code, message }: HearsayError) => {
     const isRefused = code === 'ERR_LEASE_STATES_FULL' || code === 'ERR_OVERLOADED'
     const why = isRefused ? plain(message) : 'too few voters know that the command has succeeded'
     io.tell(`hearsay: ${why}: another machine may run ${plain(lease.name)} again`)
