@@ -216,7 +216,8 @@ function reportOf(number: number, event: LeaseEvent | HearsayError, nowMs: numbe
   const leftMs = Math.max(0, Math.floor(event.deadlineMs - nowMs))
   if (kind === 'renewed') return { number, kind, leftMs }
   const state = event.state?.toBase64()
+  const { isDeleted } = event
   if (kind === 'resumed')
-    return { number, kind: 'renewed', leftMs, isResumed: true, state, isInherited: event.isInherited }
-  return { number, kind, leftMs, token: event.token, state, attempt: event.attempt }
+    return { number, kind: 'renewed', leftMs, isResumed: true, state, isDeleted, isInherited: event.isInherited }
+  return { number, kind, leftMs, token: event.token, state, isDeleted, attempt: event.attempt }
 }

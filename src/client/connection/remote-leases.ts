@@ -355,17 +355,17 @@ function silenceError(): HearsayError {
 }
 
 function eventOf(report: LeaseReport, sentMs: number): LeaseEvent {
-  const { kind, token, leftMs, state, holder, isKept, isTaken, reason, code, message } = report
+  const { kind, token, leftMs, state, isDeleted, holder, isKept, isTaken, reason, code, message } = report
   const deadlineMs = sentMs + leftMs
   const value = state === undefined ? undefined : Uint8Array.fromBase64(state)
   switch (kind) {
     case 'error':
       throw new HearsayError(code, message)
     case 'held':
-      return { kind, token, deadlineMs, state: value, attempt: report.attempt }
+      return { kind, token, deadlineMs, state: value, isDeleted, attempt: report.attempt }
     case 'renewed':
       if (report.isResumed !== true) return { kind, deadlineMs }
-      return { kind: 'resumed', deadlineMs, state: value, isInherited: report.isInherited === true }
+      return { kind: 'resumed', deadlineMs, state: value, isDeleted, isInherited: report.isInherited === true }
     case 'waiting':
       return { kind, holder: holder || undefined, isKept: isKept === true, isTaken, reason }
     case 'leader':

@@ -1,5 +1,6 @@
 /** A lease that was granted to a caller in this process. It tracks the deadline, saves state, and signals the end. */
 
+import { isTombstone, TOMBSTONE } from '../../core/election/base/deleted-state.ts'
 import { STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'
@@ -36,6 +37,8 @@ export class HeldLease<V> implements Lease<V> {
   #wasReleasedInTime = false
   #resigned: Promise<void> | undefined
   #state: Uint8Array | undefined
+  /** Whether the latest write under this lease is a tombstone, which the grant may have written back. */
+  #hasTombstone: boolean
   #hasSaved = false
   #saving: { readonly value: Uint8Array; readonly settle: (failure?: Promise<never>) => void }[] = []
 
@@ -44,7 +47,7 @@ export class HeldLease<V> implements Lease<V> {
     codec: Codec<V>,
     name: string,
     handle: LeaseHandle,
-    { token, deadlineMs, state }: Extract<LeaseEvent, { readonly kind: 'held' }>,
+    { token, deadlineMs, state, isDeleted }: Extract<LeaseEvent, { readonly kind: 'held' }>,
   ) {
     this.#source = source
     this.#codec = codec
@@ -53,6 +56,7 @@ export class HeldLease<V> implements Lease<V> {
     this.token = token
     this.#extend(deadlineMs)
     this.#state = state
+    this.#hasTombstone = isDeleted === true
     this.#watchDeadline()
   }
 
@@ -190,7 +194,8 @@ export class HeldLease<V> implements Lease<V> {
       // The event may confirm an earlier value, for which the caller is no longer waiting.
       if (saved === undefined || (event.value !== undefined && !isSame(event.value, saved.value))) return
       this.#saving.shift()
-      this.#state = saved.value
+      this.#hasTombstone = isTombstone(saved.value)
+      this.#state = this.#hasTombstone ? undefined : saved.value
       this.#hasSaved = true
       saved.settle()
       this.#saveFirst()
@@ -198,11 +203,13 @@ export class HeldLease<V> implements Lease<V> {
   }
 
   /** Another candidate renews the lease now. It has not seen an unconfirmed `save`. */
-  #resumed({ deadlineMs, state: found, isInherited }: Extract<LeaseEvent, { readonly kind: 'resumed' }>): void {
+  #resumed({ deadlineMs, state, isDeleted, isInherited }: Extract<LeaseEvent, { readonly kind: 'resumed' }>): void {
     this.#extend(deadlineMs)
     if (this.#checkDeadline() === 0) return
     // The rule `unchanged`: if both clocks have stood still, only the state shows that there was another holder.
-    const isOwn = isSame(found, this.#state) || (found !== undefined && isSame(found, this.#saving[0]?.value))
+    const found = isDeleted ? TOMBSTONE : state
+    const isConfirmed = isDeleted ? this.#hasTombstone : isSame(found, this.#state)
+    const isOwn = isConfirmed || (found !== undefined && isSame(found, this.#saving[0]?.value))
     // The rule `inherited`.
     const isOfPredecessor = isInherited && !this.#hasSaved
     if (isOwn || isOfPredecessor) this.#saveFirst(true)

@@ -5,6 +5,7 @@ import { json } from '../../../src/client/codecs/codec.ts'
 import { electionsOf, type OpenElections } from '../../../src/client/leases/elections.ts'
 import type { Lease } from '../../../src/client/leases/lease.ts'
 import { universalClock as clock, universalTimers as timers } from '../../../src/client/universal-timers.ts'
+import { TOMBSTONE } from '../../../src/core/election/base/deleted-state.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import type { LeaseEvent, LeaseHandle } from '../../../src/core/protocol/step.ts'
 import { VirtualTime } from '../../support/virtual-time.ts'
@@ -18,8 +19,10 @@ interface Played {
   readonly done: string[]
 }
 
+type Found = { readonly state?: Uint8Array; readonly isDeleted?: boolean }
+
 /** Each candidate gets the lease at once. */
-function play(save: LeaseHandle['save'] = async () => {}, time?: VirtualTime): Played {
+function play(save: LeaseHandle['save'] = async () => {}, time?: VirtualTime, found: Found = {}): Played {
   const done: string[] = []
   let latest: (event: LeaseEvent) => void = () => {}
   let token = 0
@@ -34,6 +37,7 @@ function play(save: LeaseHandle['save'] = async () => {}, time?: VirtualTime): P
           token: ++token,
           deadlineMs: (time ?? clock).monoMs() + leaseMs,
           state: undefined,
+          ...found,
         } as const
         queueMicrotask(() => tell(held))
         const note = (what: string): void => void done.push(`${what} ${held.token}`)
@@ -180,6 +184,37 @@ it.each([
   tell({ kind: 'resumed', deadlineMs: clock.monoMs() + 60_000, state: bytes('foreign'), isInherited })
   expect(lease.isHeld).toBe(isHeld)
   await lease.release()
+})
+
+describe('a tombstone that a resumption finds', () => {
+  const resumed = (): LeaseEvent => {
+    const deadlineMs = clock.monoMs() + 60_000
+    return { kind: 'resumed', deadlineMs, state: undefined, isDeleted: true, isInherited: false }
+  }
+
+  it('ends the lease of a holder without state, since a successor has saved it', async () => {
+    const { elections, tell } = play()
+    const lease = await elections.acquire('job')
+    tell(resumed())
+    expect(lease.isHeld).toBe(false)
+  })
+
+  it('does not end a lease whose grant has written it back', async () => {
+    const { elections, tell } = play(undefined, undefined, { isDeleted: true })
+    await using lease = await elections.acquire('job')
+    tell(resumed())
+    expect(lease.isHeld).toBe(true)
+  })
+
+  it('does not end the delete that has saved it', async () => {
+    const save = vi.fn<LeaseHandle['save']>().mockResolvedValue(undefined)
+    const { elections, tell } = play(save, undefined, { state: bytes(1) })
+    const deleting = elections.deleteLeaseState('job')
+    await vi.waitUntil(() => save.mock.calls.length > 0, { interval: 1 })
+    tell(resumed())
+    tell({ kind: 'saved', value: TOMBSTONE })
+    expect(await deleting).toBe(true)
+  })
 })
 
 it('ends a watch immediately, also while it waits', async () => {

@@ -1,6 +1,7 @@
 /** The rules of `src/core/election/README.md` that a user would miss first, each with real replicas. */
 
 import { expect, it } from 'vitest'
+import { TOMBSTONE } from '../../../src/core/election/base/deleted-state.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
@@ -228,6 +229,19 @@ it('keeps a resumed lease when the first save of the former node arrives late', 
   d.step({ kind: 'saveLease', op: 90, value: Buffer.from('late') })
   run(LEASE_MS / 2, a, b, c, d)
   expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['resumed', 'renewed']))
+})
+
+it('reports a tombstone that was saved since the grant to a resumed candidate', () => {
+  const [a, b, c, d] = voters()
+  d.step({ kind: 'compete', op: 90, name: 'job', leaseMs: LEASE_MS, isRemote: true })
+  run(200, a, b, c, d)
+  const [held] = d.leaseEvents.flatMap(({ event }) => (event.kind === 'held' ? event : []))
+  const { token = 0, attempt = 0 } = held ?? {}
+  d.step({ kind: 'saveLease', op: 90, value: TOMBSTONE })
+  run(200, a, b, c, d)
+  a.step({ kind: 'compete', op: 91, name: 'job', leaseMs: LEASE_MS, resumes: { attempt, token, generation: 1 } })
+  run(200, a, b, c, d)
+  expect(a.leaseEvents[0]?.event).toMatchObject({ kind: 'resumed', state: undefined, isDeleted: true })
 })
 
 it.each([0, 1])('keeps a released lease free when a resumption arrives after %i further holders', (holders) => {

@@ -7,7 +7,7 @@
 
 import type { Held, LeaseState } from '../../protocol/election-message.ts'
 import type { LeaseEvent, LeaseInput, Now, ResumedLease } from '../../protocol/step.ts'
-import { visibleValue } from '../base/deleted-state.ts'
+import { isTombstone, visibleValue } from '../base/deleted-state.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
@@ -281,7 +281,9 @@ export class Candidate implements VoterCall {
   #open(): void {
     this.#phase = 'holding'
     this.#isShared ||= this.#request.isRemote === true
-    const lease = { deadlineMs: this.#deadlineMs, state: visibleValue(this.#state) }
+    // The rule `unchanged`: a client must tell its own delete, or its own write-back of one, from that of a successor.
+    const isDeleted = isTombstone(this.#state?.value) && !this.#isInherited
+    const lease = { deadlineMs: this.#deadlineMs, state: visibleValue(this.#state), isDeleted: isDeleted || undefined }
     if (this.#resumption !== undefined) this.#emit({ kind: 'resumed', isInherited: this.#isInherited, ...lease })
     else this.#emit({ kind: 'held', token: this.#token, attempt: this.#isShared ? this.#attempt : undefined, ...lease })
   }
