@@ -5,6 +5,7 @@
 
 import type { Client } from '../../src/client/client.ts'
 import type { Lease } from '../../src/client/leases/lease.ts'
+import { PURGE_LEASE } from '../../src/core/election/base/deleted-state.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import { anyOf, between } from '../faults/family/draw.ts'
 import type { Fault } from '../faults/index.ts'
@@ -21,7 +22,7 @@ const SECONDS = 100
 /** The random clients are busy before the voters mark their tombstones, and when they sweep them. */
 const BUSY_SPANS_MS = [
   [0, 12_000],
-  [22_000, 30_000],
+  [17_000, 25_000],
   [80_000, 100_000],
 ] as const
 const NAMES = ['job/a', 'job/b', 'job/c', 'job/d', 'job/e']
@@ -150,8 +151,10 @@ async function workAtRandom(program: Program, node: string): Promise<void> {
   ]
   for (const [fromMs, untilMs] of BUSY_SPANS_MS) {
     await program.sleep(Math.max(0, startMs + fromMs - program.now()))
-    // The second span deletes nothing, so that the tombstones are marked.
-    const allowed = fromMs === BUSY_SPANS_MS[1][0] ? calls.slice(-1) : calls
+    // The second span asks for a sweep, and deletes nothing else.
+    const isMarking = fromMs === BUSY_SPANS_MS[1][0]
+    if (isMarking) await client.deleteLeaseState(PURGE_LEASE, options).catch(ignoreFailedCall)
+    const allowed = isMarking ? calls.slice(-1) : calls
     while (program.now() < startMs + untilMs) {
       await anyOf(rng, allowed)(anyOf(rng, NAMES)).catch(ignoreFailedCall)
       await program.sleep(rng() * 1_000)
@@ -184,6 +187,7 @@ async function apart(program: Program, node: string, call: () => Promise<unknown
 }
 
 async function expectSweep(program: Program): Promise<void> {
+  await connect(program, 'n2').deleteLeaseState(PURGE_LEASE)
   await program.sleep(SWEPT_MS)
   for (const voter of VOTERS) {
     const deleted = program.nodeOf(voter).host?.status().leaseNames?.deleted

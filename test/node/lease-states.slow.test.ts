@@ -119,6 +119,22 @@ describe('hearsay lease-states', () => {
     expect((await states('--prefix', 'b/', '--json')).stdout).toBe('{"name":"b/1","bytes":1}\n')
   })
 
+  it('names the prefix below which it finds no state', async () => {
+    const { states } = await withStates()
+    expect((await states('--prefix', 'zz')).stderr).toContain('no lease below "zz"')
+  })
+
+  it('points to --prefix if no name has a state', async () => {
+    const { states } = await withStates()
+    expect((await states('del', 'a/')).stderr).toContain('use --prefix')
+  })
+
+  it('deletes no state when it asks for a purge', async () => {
+    const { states, left } = await withStates()
+    expect(await states('purge')).toMatchObject({ code: 0 })
+    expect(await left()).toHaveLength(3)
+  })
+
   it('deletes states by name', async () => {
     const { states, left } = await withStates()
     expect(await states('del', 'a/1', 'unknown')).toMatchObject({ code: 0, stdout: 'deleted 1 saved state\n' })

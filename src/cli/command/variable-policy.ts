@@ -73,7 +73,7 @@ export const VARIABLE_POLICIES: Readonly<Record<string, VariablePolicy | ((call:
   revoke: IRREVERSIBLE,
   repl: HARMLESS,
   elect: NO_DRY_RUN,
-  'lease-states': (call) => (call.operands[0] === 'del' ? changesPrefix(call, []) : LISTS),
+  'lease-states': (call) => (call.operands[0] === undefined ? LISTS : changesPrefix(call, [])),
   completion: HARMLESS,
 }
 

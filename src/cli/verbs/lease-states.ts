@@ -1,6 +1,7 @@
 /** `hearsay lease-states`: lists and deletes the state that holders of leases have saved. */
 
 import type { Client } from '../../client/client.ts'
+import { PURGE_LEASE } from '../../core/election/base/deleted-state.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { count, size } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
@@ -17,9 +18,9 @@ export const leaseStates: Verb = defineVerb({
   name: 'lease-states',
   summary: 'List or delete the saved states of leases.',
   details:
-    'The voters keep the state that the holder of a lease has saved, and the last run of a job with `elect --once-in`, until it is deleted. Without an operand, this command lists the leases that have such a state.\n\n`del` deletes states, so the next holder finds none, and a job with --once-in can run again at once. Fencing tokens keep increasing. The state of a lease that somebody holds is not deleted: the command deletes the others, and exits with code 4.',
+    'The voters keep the state that the holder of a lease has saved, and the last run of a job with `elect --once-in`, until it is deleted. Without an operand, this command lists the leases that have such a state.\n\n`del` deletes states, so the next holder finds none, and a job with --once-in can run again at once. Fencing tokens keep increasing. The state of a lease that somebody holds is not deleted: the command deletes the others, and exits with code 4.\n\nThe voters remember deleted states until there are thousands. `purge` makes them forget these a little over a minute later, which pauses leases and agreed calls briefly. It is needed only before a downgrade.',
   operands: [
-    { name: 'WHAT', describe: 'del (default: list the states)', optional: true, choices: ['del'] },
+    { name: 'WHAT', describe: 'del or purge (default: list the states)', optional: true, choices: ['del', 'purge'] },
     { name: 'NAME', describe: 'names of leases', optional: true, many: true },
   ],
   flags: {
@@ -41,11 +42,17 @@ export const leaseStates: Verb = defineVerb({
     const { prefix, json, timeout } = args
     checkGiven(what, typed, prefix)
     const client = await clientOf(args, io)
+    if (what === 'purge') {
+      await client.deleteLeaseState(PURGE_LEASE, { timeout })
+      await io.result({ isRequested: true }, 'the voters will forget deleted states in about 70 s, if all are running')
+      return EXIT.ok
+    }
     const found = typed.length > 0 ? [] : await client.leaseStates({ prefix, timeout })
     if (what === undefined) {
       const rows = found.map(({ name, bytes }) => [plain(name), size(bytes)])
       if (json) await io.print(...found)
-      else if (found.length === 0) io.tell('no lease has a saved state')
+      else if (found.length === 0)
+        io.tell(`no lease${prefix ? ` below ${JSON.stringify(prefix)}` : ''} has a saved state`)
       else await io.print(...headedTable([['NAME', 'SIZE'], ...rows], io.paint))
       return EXIT.ok
     }
@@ -54,8 +61,11 @@ export const leaseStates: Verb = defineVerb({
       io.tell('nothing was deleted')
       return EXIT.no
     }
-    const { deleted, held } = await deleteAll(client, [...new Set(typed), ...found.map(({ name }) => name)], io)
+    const names = [...new Set(typed), ...found.map(({ name }) => name)]
+    const { deleted, held } = await deleteAll(client, names, timeout, io)
     await io.result({ count: deleted, held }, `deleted ${count(deleted, 'saved state')}`)
+    if (typed.length > 0 && deleted + held.length === 0)
+      io.tell('no lease with such a name has a saved state; to delete all states below a prefix, use --prefix')
     if (held.length === 0) return EXIT.ok
     const which = held.length === 1 ? held[0] : `${held[0]} and ${count(held.length - 1, 'other lease')}`
     throw new HearsayError('ERR_LEASE_HELD', `the state of ${which} was not deleted, because it is in use`)
@@ -64,8 +74,12 @@ export const leaseStates: Verb = defineVerb({
 
 function checkGiven(what: string | undefined, names: readonly string[], prefix: string | undefined): void {
   if (what === undefined) return
+  if (what === 'purge') {
+    if (prefix !== undefined || names.length > 0) throw usage('lease-states purge takes neither names nor --prefix')
+    return
+  }
   if (what !== 'del')
-    throw usage(`lease-states takes del, not ${JSON.stringify(what)}; to list some states, use --prefix`)
+    throw usage(`lease-states takes del or purge, not ${JSON.stringify(what)}; to list some states, use --prefix`)
   if (prefix === undefined && names.length === 0) throw usage('lease-states del needs NAME…, or --prefix')
   if (prefix !== undefined && names.length > 0) throw usage('lease-states del takes names or --prefix, not both')
   // An unset variable in a script becomes an empty prefix.
@@ -76,6 +90,7 @@ function checkGiven(what: string | undefined, names: readonly string[], prefix: 
 async function deleteAll(
   client: Client<Uint8Array>,
   names: readonly string[],
+  timeout: number,
   io: VerbIo,
 ): Promise<{ readonly deleted: number; readonly held: readonly string[] }> {
   const held: string[] = []
@@ -85,7 +100,7 @@ async function deleteAll(
       const hadState = await client.deleteLeaseState(name, { timeout: 0 }).catch((error: HearsayError) => {
         // The voters may be slow, or busy with a change.
         if (error.code !== 'ERR_NO_MAJORITY') throw error
-        return client.deleteLeaseState(name)
+        return client.deleteLeaseState(name, { timeout })
       })
       if (hadState) deleted++
     } catch (error) {

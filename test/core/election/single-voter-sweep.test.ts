@@ -1,7 +1,7 @@
 /** A single voter sweeps its tombstones too, and may crash at any point of that reconfiguration. */
 
 import { expect, it } from 'vitest'
-import { TOMBSTONE } from '../../../src/core/election/base/deleted-state.ts'
+import { PURGE_LEASE, TOMBSTONE } from '../../../src/core/election/base/deleted-state.ts'
 import type { LeaseEvent } from '../../../src/core/protocol/step.ts'
 import { ReplicaBench } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
@@ -26,6 +26,7 @@ run(500, node)
 takeTurn(node, 'kept', Buffer.from('1'))
 takeTurn(node, 'deleted', Buffer.from('2'))
 const { token } = takeTurn(node, 'deleted', TOMBSTONE)
+takeTurn(node, PURGE_LEASE, TOMBSTONE)
 const recordsBefore = node.records.length
 run(75_000, node)
 

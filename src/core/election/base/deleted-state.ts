@@ -25,6 +25,9 @@ export const TOMBSTONE: Uint8Array = Uint8Array.of(
   211,
 )
 
+/** A tombstone under this name asks the voters for a sweep, which discards it with the others. */
+export const PURGE_LEASE = 'hearsay/purge'
+
 export function isTombstone(value: Uint8Array | undefined): boolean {
   return value?.length === TOMBSTONE.length && value.every((byte, at) => byte === TOMBSTONE[at])
 }

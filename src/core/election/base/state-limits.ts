@@ -68,6 +68,13 @@ export function shortageOf(usage: StateUsage, demand: Demand): Refusal | undefin
   return { code: 'ERR_OVERLOADED', reason }
 }
 
+/** Whether tombstones fill half of the room that the limits of states leave to them, or keep a state from being saved. */
+export function needsSweep(usage: StateUsage): boolean {
+  const areMany = usage.deletedCount >= STATES_MAX / 2
+  const areLarge = usage.deletedBytes >= (GROWN_BYTES_MAX - STATES_BYTES_MAX) / 2
+  return areMany || areLarge || shortageOf(usage, 'tombstone') !== undefined
+}
+
 function excessOf({ count, bytes, countMax }: StateUsage, demand: 'new' | 'growth'): string | undefined {
   if (bytes >= (demand === 'new' ? STATES_BYTES_MAX : GROWN_BYTES_MAX))
     return `the saved states of leases have reached their limit of ${STATES_BYTES_MAX / MIB} MiB: ${DELETE_ADVICE}`

@@ -143,6 +143,11 @@ export class Voter {
   }
 
   /** This voter's copy, which may be stale. */
+  stateOf(name: string): LeaseState | undefined {
+    return this.#leases.get(name)?.state
+  }
+
+  /** This voter's copy, which may be stale. */
   get configuration(): Configuration | undefined {
     const state = this.#leases.get(CONFIGURATION_LEASE)?.state
     if (this.#decoded === undefined || this.#decoded.state !== state)
