@@ -43,15 +43,22 @@ export class BulkSender {
   }
 
   /** Returns false if the message must not be sent, because its receiver would close the link. */
-  admit(to: string, subject: string, message: Bulk, { monoMs }: Now): boolean {
+  admit(to: string, subject: string, message: Bulk, now: Now): boolean {
+    const { monoMs } = now
     const promised = message.kind === 'recalled' ? message.promised : message.snapshot.leases
     const bytes = transferBytesOf(promised)
-    const isTooMany = promised.length > PREVIOUS_PROMISED_MAX && runsPreviousRelease(this.#ports, to)
-    const isTooLarge = isTooMany || bytes > BULK_BYTES_MAX
+    const isTooLarge = !this.admitsCount(to, promised.length, now) || bytes > BULK_BYTES_MAX
     for (const [node, { untilMs }] of this.#sent) if (monoMs >= untilMs) this.#sent.delete(node)
     if (bytes >= BULK_BYTES_MIN) this.#sent.set(to, { subject, untilMs: monoMs + bytes / BYTES_PER_MS })
     if (isTooLarge) this.#warn(to, promised.length, monoMs)
     return !isTooLarge
+  }
+
+  /** Whether the node can decode this many promises. */
+  admitsCount(to: string, count: number, { monoMs }: Now): boolean {
+    const isTooMany = count > PREVIOUS_PROMISED_MAX && runsPreviousRelease(this.#ports, to)
+    if (isTooMany) this.#warn(to, count, monoMs)
+    return !isTooMany
   }
 
   /** Messages on the former link may have been lost. */

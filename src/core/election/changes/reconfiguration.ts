@@ -70,6 +70,8 @@ export interface ReconfigurationPorts extends ElectionPorts {
   announce(seats: Seats, isAutomatic: boolean, now: Now): void
   /** The longest round trip to a peer, ms. */
   roundTripMs(): number
+  /** A snapshot has at least this many promises. */
+  statesCount(): number
   /** How long the saved states prolong the transfer of a snapshot. */
   statesTransferMs(): number
   readonly bulkSender: BulkSender
@@ -208,6 +210,13 @@ export class Reconfiguration implements VoterCall {
   }
 
   #invite(goal: Goal, now: Now): void {
+    const { bulkSender, statesCount } = this.#ports
+    // These nodes would accept, and the voters would then be frozen in vain.
+    const unfit = goal.nodes.filter((node) => !bulkSender.admitsCount(node, statesCount(), now))
+    if (unfit.length > 0) {
+      this.#end(failure(unfit), now)
+      return
+    }
     // The newest writes show whether a node is up to date. Only the rule `install` needs all of them.
     const latestWrites = this.#ports.node.state.coverage.newestWrites.toEntries()
     const ask = (node: string): void => this.#ports.send(node, { kind: 'invite', latestWrites })

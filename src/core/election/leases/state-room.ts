@@ -30,12 +30,15 @@ export class StateRoom {
     this.#bySeat.clear()
   }
 
+  /** The most states and tombstones that any voter has. `own` is the usage of this node's voter. */
+  count(own: StateUsage = NO_USAGE): number {
+    return Math.max(...[own, ...this.#bySeat.values()].map(storedCount))
+  }
+
   /** How long the states prolong the transfer of a snapshot. `own` is the usage of this node's voter. */
   transferMs(own: StateUsage = NO_USAGE): number {
-    const usages = [own, ...this.#bySeat.values()]
-    const count = Math.max(...usages.map(storedCount))
-    const bytes = Math.max(...usages.map(storedBytes))
-    return Math.floor((THOUSAND_STATES_MS * count) / 1_000 + (MIB_MS * bytes) / MIB)
+    const bytes = Math.max(...[own, ...this.#bySeat.values()].map(storedBytes))
+    return Math.floor((THOUSAND_STATES_MS * this.count(own)) / 1_000 + (MIB_MS * bytes) / MIB)
   }
 
   /** Why `value` must not replace `stored`, which may be a tombstone. */
