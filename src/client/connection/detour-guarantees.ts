@@ -14,8 +14,9 @@ import type { KeyRange } from '../../core/model/key-range.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Change } from '../../core/model/write-request.ts'
 import { WITHIN_MS_MAX } from '../../wire/encoding/limits.ts'
-import type { CallOptions } from '../calls/call-options.ts'
+import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX, timeoutError } from '../calls/call-options.ts'
 import { remainingOptions } from '../calls/deadline.ts'
+import { asInternalRead } from '../calls/internal-read.ts'
 import type { WriteDone } from '../store/byte-store.ts'
 import { CANNOT_CATCH_UP, COVER_MS } from '../store/watch-resume.ts'
 import { KeysAhead } from './keys-ahead.ts'
@@ -33,9 +34,29 @@ interface HomeParts extends CallsOptions {
 export class DetourGuarantees {
   readonly keysAhead: KeysAhead = new KeysAhead()
   readonly #home: HomeParts
+  /** For each key with waiting calls: resolves when the last of them has had its turn. */
+  readonly #turns = new Map<string, Promise<void>>()
 
   constructor(home: HomeParts) {
     this.#home = home
+  }
+
+  /** Extends the wait of a redirected call until the earlier calls on its key have been sent or have failed. */
+  inOrder(key: string, wait: Promise<void>, { signal, timeout = this.#home.timeoutMs }: CallOptions): Promise<void> {
+    return new Promise((resolve, reject) => {
+      // The wait has the same timeout, and its error says more.
+      const late = (): unknown => wait.then(() => reject(timeoutError(timeout, false)), reject)
+      const cancel = this.#home.timers.after(Math.min(timeout, TIMEOUT_MS_MAX), late)
+      const release = onAbort(signal, (aborted) => reject(abortedError(aborted, false)))
+      wait.catch(reject)
+      const turn = Promise.allSettled([this.#turns.get(key), wait]).then(() => {
+        if (this.#turns.get(key) === turn) this.#turns.delete(key)
+        cancel()
+        release()
+        resolve()
+      })
+      this.#turns.set(key, turn)
+    })
   }
 
   /** Before an unconditional write: a `cover` advances the clock of the node, so the write replaces the client's earlier ones. */
@@ -44,17 +65,20 @@ export class DetourGuarantees {
   }
 
   /** Before a read or a conditional write: throws `ERR_BEHIND` if it could find an older version than the client has seen. */
-  async catchUpDetour(detour: PendingCalls, key: string, options: CallOptions): Promise<void> {
+  async catchUpDetour(detour: PendingCalls, key: string, kind: 'read' | 'write', options: CallOptions): Promise<void> {
     const { calls, session, clock, timeoutMs } = this.#home
     const startedMs = clock.monoMs()
     const remaining = (): CallOptions => remainingOptions(this.#home, options, startedMs)
     const isSessionComplete = !session.hasMissing && !calls.hasPlainWrites
     if (isSessionComplete && (await covers(detour, session.seen, 0, options))) return
-    const { entry: own } = await calls.ask({ kind: 'get', key, wantValue: false }, 'entry', remaining())
+    // Writes that a failover has lost are reported once, and only to a read of the program.
+    const bounds = kind === 'read' ? remaining() : asInternalRead(remaining())
+    const { entry: own } = await calls.ask({ kind: 'get', key, wantValue: false }, 'entry', bounds)
     if (own === undefined || isAtLeast(this.keysAhead.versionOf(key), own)) return
     const withinMs = Math.min(COVER_MS, (options.timeout ?? timeoutMs) * COVER_SHARE)
     if (await covers(detour, [[own.origin, own.time]], withinMs, remaining())) return
-    // The voters may have a newer write. They also override an agreed write that the partition has interrupted.
+    // The voters may have a newer write. They also override an interrupted agreed write, unless they have forgotten it
+    // in a restart. Such a write may still take effect, so the call is then refused as after a plain write.
     const question = { kind: 'getAgreed', key, wantValue: false, withinMs: WITHIN_MS_MAX } as const
     const { entry: agreed } = await detour.ask(question, 'entry', remaining())
     this.noteAgreed(detour, key, agreed)

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../../sim/program/cluster.ts'
 import type { Program } from '../../../sim/program/program.ts'
 import type { Client } from '../../../src/client/client.ts'
+import { RETURN_MS } from '../../../src/client/connection/quorum-route.ts'
 import { holds } from './simulate-setup.ts'
 
 const agree = { agree: true } as const
@@ -80,6 +81,80 @@ describe('after a plain put at the cut-off node', () => {
       await kv.acquire('job')
       await kv.put('lock', 1, { ...agree, ifVersion: null })
       expect(await kv.update('stock/7', takeOne)).toBe(4)
+    }))
+})
+
+describe('when a plain put is lost with the cut-off node', () => {
+  const afterLoss = (story: Story): Promise<void> =>
+    cutOff(async (kv, cluster) => {
+      await kv.update('stock/7', takeOne)
+      await kv.put('session', 1)
+      cluster.crash('n3')
+      await cluster.sleep(3_000)
+      await story(kv, cluster)
+      await cluster.heal()
+    })
+
+  it('a conditional put of another key succeeds', () =>
+    afterLoss((kv) => expect(kv.put('lock', 1, { ...agree, ifVersion: null })).resolves.toBeDefined()))
+
+  it('a conditional put leaves the report to the next read', () =>
+    afterLoss(async (kv) => {
+      await kv.put('lock', 1, { ...agree, ifVersion: null }).catch(() => {})
+      await expect(kv.get('session')).rejects.toMatchObject(BEHIND)
+    }))
+
+  it('an agreed read reports it', () =>
+    afterLoss((kv) => expect(kv.get('session', agree)).rejects.toMatchObject(BEHIND)))
+})
+
+describe('concurrent agreed calls on one key', () => {
+  const claim = (kv: Client<number>): Promise<unknown> => kv.put('lock', 1, { ...agree, ifVersion: null })
+  const afterPlainPut = (story: Story): Promise<void> =>
+    cutOff(async (kv, cluster) => {
+      await kv.get('other', agree)
+      await kv.put('session', 1)
+      await story(kv, cluster)
+    })
+
+  it('a delete does not overtake a conditional put', () =>
+    afterPlainPut(async (kv) => {
+      await Promise.all([claim(kv), kv.delete('lock', agree)])
+      expect(await kv.get('lock', agree)).toBeUndefined()
+    }))
+
+  it('a put does not overtake a read', () =>
+    afterPlainPut(async (kv) => {
+      const [read] = await Promise.all([kv.get('stock/7', agree), kv.put('stock/7', 50, agree)])
+      expect(read).toBe(5)
+    }))
+
+  it('a put succeeds after the call before it has failed', () =>
+    afterPlainPut(async (kv) => {
+      const outcomes = await Promise.allSettled([kv.get('session', agree), kv.put('session', 2, agree)])
+      expect(outcomes).toMatchObject([{ reason: BEHIND }, { status: 'fulfilled' }])
+    }))
+
+  it.each(['ERR_TIMEOUT', 'ERR_ABORTED'])('a put that waits for its turn ends with %s in time', (code) =>
+    afterPlainPut(async (kv, cluster) => {
+      const read = kv.get('session', agree).catch(() => 'the read has ended first')
+      const abort = new AbortController()
+      const put = kv.put('session', 2, { ...agree, timeout: 1_000, signal: abort.signal }).catch((error) => error)
+      await cluster.sleep(500)
+      if (code === 'ERR_ABORTED') abort.abort()
+      expect(await Promise.race([put, read])).toMatchObject({ code, maybeApplied: false })
+      await read
+    }),
+  )
+
+  it('a conditional put outlasts the return to the cut-off node', () =>
+    afterPlainPut(async (kv, cluster) => {
+      await cluster.sleep(RETURN_MS - 2_000)
+      cluster.pause('n3')
+      const claimed = claim(kv).catch((error) => error)
+      await cluster.sleep(3_000)
+      cluster.resume('n3')
+      expect(await claimed).not.toBeInstanceOf(Error)
     }))
 })
 
