@@ -142,12 +142,15 @@ function twoWrites(cast: Cast): readonly Step[] {
   ]
 }
 
-/** A settled value is renewed by x, the voters restart, and the value is read after its expiry. */
+/** A settled value, which may be plain, is renewed by x, the voters restart, and the value is read after its expiry. */
 function lateRenewal(cast: Cast): readonly Step[] {
   const { p, q, r, x } = cast
   const expiryMs = SETTLED_MS + ms(cast, 500, 3_000)
+  const ttlMs = expiryMs - NAMED_MS
   return [
-    { ...call(cast, q, 'put', NAMED_MS), ttlMs: expiryMs - NAMED_MS },
+    cast.rng() < 0.5 ? plainWrite(cast, q, NAMED_MS, ttlMs) : { ...call(cast, q, 'put', NAMED_MS), ttlMs },
+    // A plain write joins the order of agreed calls only once one of them has seen it.
+    call(cast, q, 'read', NAMED_MS + 1_000),
     ...stalledWrite(cast, x, SETTLED_MS, SETTLED_MS + 30, ARRIVED_MS),
     ...[p, q, r].map((node) => crash(node, SETTLED_MS + 200)),
     ...reads(cast, [p, q, r], expiryMs, 4),

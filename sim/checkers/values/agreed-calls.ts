@@ -173,7 +173,9 @@ export class AgreedCalls extends SceneChecker implements Checker {
   #checkSparing(node: SimNode, entry: Entry): void {
     const { key } = entry
     if (this.#written.has(key)) return
-    const isExcused = entry.kind === 'tombstone' && this.#writeBacks.mayMissCollectedDelete(node)
+    const writeBacks = this.#writeBacks
+    const isExcused =
+      entry.kind === 'tombstone' && (writeBacks.mayMissCollectedDelete(node) || writeBacks.mayMissRenewal(node, entry))
     if (this.isExempt('writeBackAfterInterruption', isExcused)) return
     const what = entry.kind === 'live' ? `"${textOf(entry)}"` : 'a tombstone'
     throw this.broken(`a read at ${node.name} writes ${what} to ${key}, on which no agreed write was attempted`)

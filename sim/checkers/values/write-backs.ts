@@ -6,9 +6,15 @@
 
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { RANGE_UNLOGGED_MAX } from '../../../src/core/agreement/range-voter.ts'
-import { type Entry, isSameWrite } from '../../../src/core/model/entry.ts'
+import {
+  collectableFrom,
+  compareWrites,
+  type Entry,
+  isSameWrite,
+  valueVersionOf,
+} from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
-import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
+import type { AgreementMessage, Ask } from '../../../src/core/protocol/agreement-message.ts'
 import type { Effect, Input } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Invariant, Violation } from '../../history/violation.ts'
@@ -19,6 +25,7 @@ interface RequestedRange {
   readonly key: string
   /** HLC. */
   readonly end: number
+  readonly isForReads: boolean
 }
 
 export class WriteBacks {
@@ -46,14 +53,14 @@ export class WriteBacks {
       this.#interrupted.push(range)
       this.#unfinished.delete(id)
     }
-    this.#requested(`${to} ${message.attempt}`, message.key, message.begin)
+    this.#requested(`${to} ${message.attempt}`, message, message.begin)
   }
 
   received(voter: string, message: AgreementMessage): void {
     const id = `${voter} ${message.attempt}`
     if (message.kind === 'release') this.#unfinished.delete(id)
     // If the release has overtaken the request, the range stays open.
-    if (message.kind === 'ask' && message.begin !== undefined) this.#requested(id, message.key, message.begin)
+    if (message.kind === 'ask' && message.begin !== undefined) this.#requested(id, message, message.begin)
   }
 
   /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */
@@ -81,25 +88,43 @@ export class WriteBacks {
     return this.mayHaveDoubts && (isFloorAhead || mayHaveStalled)
   }
 
+  /** Whether the tombstone replaces a value whose expiry is not settled, and which a forgotten write may have renewed. */
+  mayMissRenewal({ host }: SimNode, tombstone: Entry): boolean {
+    const { ledger, wasAnyClockFarAhead } = this.#scene
+    const isKnown = (entry: Entry): boolean =>
+      compareWrites(entry, tombstone) < 0 && host?.replica.coverage.versionVector.covers(entry) === true
+    const replaced = ledger.writesOf(tombstone.key).filter(isKnown).sort(compareWrites).at(-1)
+    if (replaced?.expiresAt === undefined) return false
+    const endedAt = collectableFrom(replaced)
+    if (endedAt > tombstone.time || endedAt <= (host?.replica.state.settled.time ?? 0)) return false
+    const { time } = valueVersionOf(replaced)
+    const wasWriteInterrupted = this.#interrupted.some(({ end, isForReads }) => end > time && !isForReads)
+    return wasWriteInterrupted || wasAnyClockFarAhead || this.#isAssumedAfter(time)
+  }
+
   /** `former`: the earlier entries of the value that is written back, including touches. */
   check(checker: Invariant, { name, host }: SimNode, entry: Entry, former: readonly Entry[]): void {
-    const { counted, exemptions, voters } = this.#scene.ledger
+    const { counted, exemptions } = this.#scene.ledger
     const what = `${name} writes "${textOf(entry)}" back to ${entry.key}`
     if (!former.some(({ expiresAt }) => expiresAt === entry.expiresAt))
       throw new Violation(checker, `${what} with another expiry`)
     const known = former.filter((one) => one.renews === undefined && host?.replica.coverage.versionVector.covers(one))
     const replacedTime = Math.max(0, ...known.map(({ time }) => time))
     const open = this.#interrupted.filter(({ end }) => end > replacedTime)
-    const isAssumed = [...voters].some((voter) => (this.#assumedUpTo.get(voter) ?? 0) > replacedTime)
+    const isAssumed = this.#isAssumedAfter(replacedTime)
     if (exemptions.grant('writeBackAfterInterruption', isAssumed || open.some(({ key }) => key === entry.key))) return
     const finding = `${what} under a new version, although no range of that key was interrupted since it was written`
     if (open.length === 0) throw new Violation(checker, finding)
     counted.add(checker, 'I32 versions', finding)
   }
 
-  #requested(id: string, key: string, begin: number): void {
+  #isAssumedAfter(time: number): boolean {
+    return [...this.#scene.ledger.voters].some((voter) => (this.#assumedUpTo.get(voter) ?? 0) > time)
+  }
+
+  #requested(id: string, { key, isForReads = false }: Ask, begin: number): void {
     const end = begin + RANGE_LENGTH
-    this.#unfinished.set(id, { key, end })
+    this.#unfinished.set(id, { key, end, isForReads })
     this.#latestEnd = Math.max(this.#latestEnd, end)
   }
 }

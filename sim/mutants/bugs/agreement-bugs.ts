@@ -222,6 +222,15 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
   },
   {
     ...READS,
+    id: 'renewal-revives-plain-value',
+    rule: 'end',
+    text: 'A forgotten renewal revives a value that a read has found expired, if its first write was plain.',
+    file: 'src/core/agreement/doubts.ts',
+    find: '!mayBeRenewed && ',
+    replace: '',
+  },
+  {
+    ...READS,
     id: 'collected-ahead-of-settled',
     rule: 'absent',
     text: 'A node collects beyond the settled time, so that reads write tombstones after a restart.',

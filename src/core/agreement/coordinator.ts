@@ -31,6 +31,8 @@ interface Asking {
   readonly begin: number | undefined
   /** The rule `waited`: a call that arrives later may have to see a write that these answers do not include. */
   readonly calls: readonly Call[]
+  /** The rule `reading`: whether the range is one in which no value can be renewed. */
+  readonly isForReads: boolean
   readonly sinceMs: number
   readonly answers: Map<string, Grant | Denial>
 }
@@ -80,6 +82,8 @@ export class Coordinator {
   #fastReads = 0
   /** Attempts since the last result that have timed out. */
   #timeouts = 0
+  /** Whether an attempt since the last result had to write back an expiring value. */
+  #mayRenew = false
 
   constructor(key: string, ports: AgreementPorts) {
     this.key = key
@@ -141,7 +145,8 @@ export class Coordinator {
     const begin = needsRange ? node.state.clock.now(now.wallMs) : undefined
     const attempt = this.#ports.nextAttempt()
     const calls = [...this.calls.waiting]
-    this.#phase = { kind: 'asking', attempt, begin, calls, sinceMs: now.monoMs, answers: new Map() }
+    const isForReads = needsRange && !this.calls.needsRange && !this.#mayRenew
+    this.#phase = { kind: 'asking', attempt, begin, calls, isForReads, sinceMs: now.monoMs, answers: new Map() }
     this.dueMs = now.monoMs + RANGE_MS
     this.#sendToVoters(requestOf(this.key, this.#phase))
   }
@@ -272,6 +277,13 @@ export class Coordinator {
     // The rule `kept`: no late write can replace the entry, so it keeps its version.
     if (fitsRange && isClosed) this.#confirm(phase, now, agreeing)
     else if (fitsRange && this.#mayCloseLater(held, tally, closed, now)) this.#replicateAndRetry(phase, held, now)
+    else this.#writeBack(phase, held?.expiresAt !== undefined && !hasExpired, now)
+  }
+
+  /** The rule `reading`: the late write-back of an expiring value would undo its removal, just as a renewal does. */
+  #writeBack(phase: Asking, isExpiring: boolean, now: Now): void {
+    this.#mayRenew ||= isExpiring
+    if (isExpiring && phase.isForReads) this.#retry(phase, now)
     else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
   }
 
@@ -319,6 +331,7 @@ export class Coordinator {
     this.calls.commit()
     this.#fastReads = 0
     this.#timeouts = 0
+    this.#mayRenew = false
     this.#pause(0)
   }
 
@@ -359,9 +372,7 @@ export class Coordinator {
 function requestOf(key: string, phase: Asking | Confirming): AgreementMessage {
   const { attempt } = phase
   if (phase.kind === 'confirming') return { kind: 'confirm', key, attempt, version: phase.version }
-  const { begin, calls } = phase
-  // The rule `reading`.
-  const isForReads = begin !== undefined && calls.every(({ changes }) => changes.length === 0)
+  const { begin, isForReads } = phase
   return { kind: 'ask', key, attempt, begin, isForReads }
 }
 

@@ -28,8 +28,10 @@ export function mayBeContradicted(own: OwnView, grants: readonly Grant[]): boole
   // The rule `absent`: a node without an entry may have collected an agreed delete.
   const floors = [own, ...grants].filter((party) => party.held === undefined).map(({ floor }) => floor)
   if (floors.some((floor) => floor > Math.max(settledTime, writtenAt))) return true
-  if (held === undefined || !mayBeAgreed(held)) return false
-  // The rule `end`: a late renewal has seen the value, but not its expiry.
+  if (held === undefined) return false
+  // The rule `end`: a late renewal has seen the value, even a plain one, but not its expiry.
+  const mayBeRenewed = hasExpired && grants.some(({ doubts }) => doubts?.hasForgottenWrite === true)
+  if (!mayBeRenewed && !mayBeAgreed(held)) return false
   const changedAt = hasExpired ? collectableFrom(held) : writtenAt
   return changedAt > settledTime
 }

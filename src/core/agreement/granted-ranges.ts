@@ -1,7 +1,7 @@
 /**
  * The timestamp ranges that a voter has granted: the latest one of each key, in memory only. Invariant: a new range
  * begins after every range that the seat has ever granted for that key. Ranges that the voter has forgotten or never
- * knew are summarized by two upper bounds that apply to all keys.
+ * knew are summarized by upper bounds that apply to all keys.
  */
 
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
@@ -38,6 +38,8 @@ interface TimestampRange {
 export class GrantedRanges {
   /** An upper bound on the ends of all ranges, HLC. */
   latestEnd = 0
+  /** The rule `end`: an upper bound on the ends of forgotten open ranges that a write may have asked for, HLC. */
+  forgottenWritesUntil = 0
   /** The rule `floor`: an upper bound on the ends of forgotten ranges. */
   #floor = 0
   /** The rule `forgotten`: an upper bound on the ends of forgotten ranges that were still open. */
@@ -140,6 +142,7 @@ export class GrantedRanges {
       }
       this.#floor = Math.max(this.#floor, end)
       this.#forgottenOpenUntil = Math.max(this.#forgottenOpenUntil, this.openUntil(key))
+      this.forgottenWritesUntil = Math.max(this.forgottenWritesUntil, this.interruptedUntil(key))
     }
     this.#former = this.#latest
     this.#latest = new Map()
@@ -149,6 +152,7 @@ export class GrantedRanges {
     this.latestEnd = end
     this.#floor = end
     this.#forgottenOpenUntil = end
+    this.forgottenWritesUntil = end
     this.#latest.clear()
     this.#former.clear()
   }

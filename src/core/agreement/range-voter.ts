@@ -91,7 +91,9 @@ export class RangeVoter {
     const closedUntil = Math.max(held ? valueVersionOf(held).time : 0, this.#stableTime() ?? 0)
     const isOpen = this.#ranges.openUntil(key) > closedUntil
     const isOnlyDoubt = isOpen && this.#ranges.interruptedUntil(key) <= closedUntil
-    return { held, floor: state.floorOf(key), isOpen, doubts: { isOnlyDoubt, settledTime: state.settled.time } }
+    const hasForgottenWrite = this.#ranges.forgottenWritesUntil > closedUntil
+    const doubts = { isOnlyDoubt, hasForgottenWrite, settledTime: state.settled.time }
+    return { held, floor: state.floorOf(key), isOpen, doubts }
   }
 
   #denyDuringFreeze(to: string, { key, attempt, begin }: Omit<Ask, 'kind'>, { monoMs }: Now): void {

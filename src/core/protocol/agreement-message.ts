@@ -38,6 +38,8 @@ export interface Grant extends OfAttempt {
 export interface Doubts {
   /** Whether the grant is open only because of ranges that the voter has forgotten, or that served only reads. */
   readonly isOnlyDoubt: boolean
+  /** Whether the voter may have forgotten an open range that ends after its entry, and that a write had asked for. */
+  readonly hasForgottenWrite: boolean
   /** The settled time of the voter. */
   readonly settledTime: number
 }

@@ -42,7 +42,10 @@ const VOTE = union<Vote>('an agreement message', {
   members: { attempt: NUMBER, names: list(NODE_NAME, MEMBERS_MAX + 1) },
   unnominated: { attempt: NUMBER, runs: list(ORIGIN, MEMBERS_MAX + 1) },
   askToRead: ASK,
-  grantWithDoubts: { ...GRANT, doubts: struct<Doubts>({ isOnlyDoubt: BOOLEAN, settledTime: TIME }) },
+  grantWithDoubts: {
+    ...GRANT,
+    doubts: struct<Doubts>({ isOnlyDoubt: BOOLEAN, hasForgottenWrite: BOOLEAN, settledTime: TIME }),
+  },
 })
 
 export const AGREEMENT_MESSAGE: Field<AgreementMessage> = {

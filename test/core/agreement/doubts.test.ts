@@ -2,7 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { mayBeContradicted } from '../../../src/core/agreement/doubts.ts'
+import { GrantedRanges, RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { type Entry, liveEntry, tombstone, withAgreedFlag } from '../../../src/core/model/entry.ts'
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { aheadOrigin, flaggingBirth, formatOrigin } from '../../../src/core/model/origin.ts'
 import type { Grant } from '../../../src/core/protocol/agreement-message.ts'
 
@@ -42,5 +44,39 @@ describe('a forgotten write', () => {
     ],
   ])('can contradict %s: %s', (_, expected, held, floor, grants) => {
     expect(mayBeContradicted({ held, hasExpired: false, floor, settledTime: SETTLED }, grants)).toBe(expected)
+  })
+})
+
+describe('a late renewal of a plain value that has expired', () => {
+  const EXPIRY_MS = unixMsFromHlc(SETTLED) + 1
+
+  function isHeeded(expiresAt: number, hasForgottenWrite: boolean): boolean {
+    const held = liveEntry('k', 1, ORIGIN, Buffer.from('v'), 0, expiresAt)
+    const grant = { ...emptyVoter(0), held, doubts: { isOnlyDoubt: true, hasForgottenWrite, settledTime: 0 } }
+    return mayBeContradicted({ held, hasExpired: true, floor: 0, settledTime: SETTLED }, [grant])
+  }
+
+  it('is possible if a voter has forgotten a write', () => {
+    expect(isHeeded(EXPIRY_MS, true)).toBe(true)
+  })
+
+  it('is impossible after interrupted reads alone', () => {
+    expect(isHeeded(EXPIRY_MS, false)).toBe(false)
+  })
+
+  it('is impossible once the expiry is settled', () => {
+    expect(isHeeded(EXPIRY_MS - 1, true)).toBe(false)
+  })
+})
+
+describe('a voter that forgets an open range to make room', () => {
+  it.each([
+    ['a write', RANGE_LENGTH, false],
+    ['reads', 0, true],
+  ])('bounds forgotten writes after a range for %s by %i', (_, expected, isForReads) => {
+    const ranges = new GrantedRanges(1)
+    ranges.grant('k', 1, 0, isForReads)
+    ranges.grant('other', 2, RANGE_LENGTH, false)
+    expect(ranges.forgottenWritesUntil).toBe(expected)
   })
 })

@@ -98,7 +98,7 @@ describe('a read after a restart of the voters, while a member is away,', () => 
   const BEFORE: Record<string, (nodes: Cluster) => void> = {
     'was never written': () => {},
     'has a plain value': ({ a }) => a.write('k', 'old'),
-    'has a plain value that has expired': ({ a }) => a.write('k', 'old', 1_000),
+    'has a plain value that expires later': ({ a }) => a.write('k', 'old', 600_000),
     'has a plain tombstone': ({ a }) => a.write('k'),
   }
 
@@ -117,6 +117,17 @@ describe('a read after a restart of the voters, while a member is away,', () => 
     expect(nodes.read()).toBeDefined()
     nodes.heal()
     expect(nodes.a.read('k')).toBe('new')
+  })
+
+  it('overrides an interrupted renewal of a plain value that it finds expired', () => {
+    const nodes = new Cluster()
+    nodes.a.write('k', 'old', 3_000)
+    nodes.run(200, nodes.x, nodes.y)
+    nodes.interrupt(nodes.x, swap(nodes.x, 'renewed'))
+    nodes.restartVoters()
+    expect(nodes.read()).toBe('')
+    nodes.heal()
+    expect(nodes.a.read('k')).toBeUndefined()
   })
 
   function settledValue(): Cluster {

@@ -1,6 +1,7 @@
 /** An agreed read leaves alone the plain writes that it has not seen. */
 
 import { describe, expect, it, vi } from 'vitest'
+import { GrantedRanges } from '../../../src/core/agreement/granted-ranges.ts'
 import { isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverAll, deliverSent, linkAll, passTime, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
@@ -128,5 +129,21 @@ describe('an agreed read after an interrupted one', () => {
     expect(readAgreed(a, b)).toBe('')
     heal(a, b, c)
     expect(a.read('k')).toBe('new')
+  })
+})
+
+describe('an agreed read after an interrupted write', () => {
+  it('asks as a writer for the range in which it writes back an expiring value', () => {
+    const [a, b, c] = voters()
+    a.write('k', 'old', 600_000)
+    run(300, a, b, c)
+    c.agree('k', { ...create('new'), ifVersion: undefined })
+    deliverSent(c, a, b)
+    isolate(c, a, b)
+    const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
+    expect(readAgreed(a, b)).toBe('old')
+    const [, , , isForReads] = asks.mock.lastCall ?? []
+    asks.mockRestore()
+    expect(isForReads).toBe(false)
   })
 })
