@@ -74,7 +74,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (this.#open.size === 0) return
     for (const entry of agreedEntriesIn(node, input, effects)) {
       this.#checkSparing(node, entry)
-      this.#missedWrites.written(node, entry)
+      this.#missedWrites.written(node, entry, this.#keys.callsOf(entry.key))
     }
   }
 
@@ -127,7 +127,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   #beginPlain(node: SimNode, changes: readonly Change[]): void {
-    for (const change of changes) this.#keys.addPlain({ ...this.#callOf(node, change), change })
+    for (const change of changes) this.#keys.addPlain({ ...this.#callOf(node, change), change, isPlain: true })
   }
 
   #callOf({ name }: SimNode, change: Change | undefined): Call {

@@ -14,6 +14,8 @@ export interface Call {
   readonly node: string
   /** `undefined`: a read. */
   readonly change: Change | undefined
+  /** Set for a write without `agree`. */
+  readonly isPlain?: true
   /** The number of the event, and its true time. */
   readonly begin: number
   readonly beginMs: number

@@ -258,6 +258,15 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
   },
   {
     ...READS,
+    id: 'agreed-flag-never-set',
+    rule: 'flag',
+    text: 'An agreed write lacks its flag, so that a read lets a forgotten write contradict it.',
+    file: 'src/core/writes/local-writes.ts',
+    find: 'isAgreed ? change.key : undefined',
+    replace: 'undefined',
+  },
+  {
+    ...READS,
     id: 'run-without-mark',
     rule: 'flag',
     text: 'The runs of a node lack their mark, so that reads take its plain writes as agreed.',
