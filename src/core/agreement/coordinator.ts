@@ -250,7 +250,7 @@ export class Coordinator {
     const needsRemoval = hasExpired && !isNeverVisible(held)
     const grants = [...tally.covered.values()]
     const floor = state.floorOf(this.key)
-    const settledTime = settledTimeOf(state.settled.time, grants)
+    const settledTime = settledTimeOf(state.settled.time, grants, state.clock.now(now.wallMs))
     const closed = closedGrantsOf(tally, mayBeContradicted({ held, hasExpired, floor, settledTime }, grants))
     const isClosed = closed.size >= election.quorumSize
     // The rule `gone`.

@@ -16,9 +16,13 @@ interface OwnView {
   readonly settledTime: number
 }
 
-/** The rule `settled`: a coordinator that has the writes which `grants` report may use the time of their voters. */
-export function settledTimeOf(ownTime: number, grants: readonly Grant[]): number {
-  return Math.max(ownTime, ...grants.map(({ doubts }) => doubts?.settledTime ?? 0))
+/**
+ * The rule `settled`: a coordinator that has the writes which `grants` report may use the time of their voters. A time
+ * ahead of its `clock` may date from before a clock reset. Merely capping it would still settle every entry.
+ */
+export function settledTimeOf(ownTime: number, grants: readonly Grant[], clock: number): number {
+  const reported = grants.map(({ doubts }) => doubts?.settledTime ?? 0)
+  return Math.max(ownTime, ...reported.filter((time) => time <= clock))
 }
 
 /** The rule `doubt`. */

@@ -1,7 +1,7 @@
 /** Which results a write from a forgotten range could contradict. */
 
 import { describe, expect, it } from 'vitest'
-import { mayBeContradicted } from '../../../src/core/agreement/doubts.ts'
+import { mayBeContradicted, settledTimeOf } from '../../../src/core/agreement/doubts.ts'
 import { GrantedRanges, RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { type Entry, liveEntry, tombstone, withAgreedFlag } from '../../../src/core/model/entry.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
@@ -78,5 +78,17 @@ describe('a voter that forgets an open range to make room', () => {
     ranges.grant('k', 1, 0, isForReads)
     ranges.grant('other', 2, RANGE_LENGTH, false)
     expect(ranges.forgottenWritesUntil).toBe(expected)
+  })
+})
+
+describe('the settled time of a voter', () => {
+  const grant = { ...emptyVoter(0), doubts: { isOnlyDoubt: true, hasForgottenWrite: true, settledTime: SETTLED } }
+
+  it("counts if the coordinator's clock has reached it", () => {
+    expect(settledTimeOf(1, [grant], SETTLED)).toBe(SETTLED)
+  })
+
+  it("is ignored if it is ahead of the coordinator's clock", () => {
+    expect(settledTimeOf(1, [grant], SETTLED - 1)).toBe(1)
   })
 })
