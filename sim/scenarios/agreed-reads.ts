@@ -30,7 +30,17 @@ const WRITES_PER_KEY = 3
 const READS_PER_KEY = 14
 const UNWRITTEN_KEY = 100
 
-const TURNS = [calm, restartInPartition, interruptedReads, swarm, twoWrites, lateRenewal, withheldWrite, swarm]
+const TURNS = [
+  calm,
+  restartInPartition,
+  interruptedReads,
+  swarm,
+  twoWrites,
+  lateRenewal,
+  withheldWrite,
+  swarm,
+  busyKeys,
+]
 
 export const agreedReads: StoryFamily = {
   name: 'agreed-reads',
@@ -122,6 +132,26 @@ function interruptedReads(cast: Cast): readonly Step[] {
     const ofKey = { ...cast, key }
     steps.push(plainWrite(ofKey, p, NAMED_MS, 300))
     steps.push(call(ofKey, x, 'read', cutMs - ms(cast, 1, 80)))
+    steps.push(plainWrite(ofKey, x, cutMs + 1_500))
+    steps.push(call(ofKey, q, 'read', ms(cast, cutMs + 2_000, cutMs + 4_000)))
+  }
+  return steps
+}
+
+/** x is cut off while it has ranges for reads of values that it rewrites faster than the voters receive them. */
+function busyKeys(cast: Cast): readonly Step[] {
+  const { p, q, r, x } = cast
+  const voters = [p, q, r]
+  const busyMs = NAMED_MS + 3_000
+  const cutMs = busyMs + 400
+  const steps: Step[] = [
+    { kind: 'slow', atMs: busyMs, forMs: cutMs - busyMs, from: [x], to: voters, slowerMs: 20 },
+    hold([x], voters, cutMs, LENGTH_MS),
+  ]
+  for (let key = 0; key < 10; key++) {
+    const ofKey = { ...cast, key }
+    for (let atMs = busyMs; atMs < cutMs; atMs += 15) steps.push(plainWrite(ofKey, x, atMs, 10 * LENGTH_MS))
+    steps.push(call(ofKey, x, 'read', ms(cast, busyMs + 100, cutMs - 50)))
     steps.push(plainWrite(ofKey, x, cutMs + 1_500))
     steps.push(call(ofKey, q, 'read', ms(cast, cutMs + 2_000, cutMs + 4_000)))
   }

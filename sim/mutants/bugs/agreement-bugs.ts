@@ -231,6 +231,15 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
   },
   {
     ...READS,
+    id: 'fast-read-asks-as-writer',
+    rule: 'reading',
+    text: 'After a failed read without a range, the next attempt asks as a writer, so its interruption causes write-backs.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: 'isValue && phase.isForReads',
+    replace: 'isValue && (phase.isForReads || phase.begin === undefined)',
+  },
+  {
+    ...READS,
     id: 'collected-ahead-of-settled',
     rule: 'absent',
     text: 'A node collects beyond the settled time, so that reads write tombstones after a restart.',

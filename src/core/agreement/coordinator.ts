@@ -277,14 +277,17 @@ export class Coordinator {
     // The rule `kept`: no late write can replace the entry, so it keeps its version.
     if (fitsRange && isClosed) this.#confirm(phase, now, agreeing)
     else if (fitsRange && this.#mayCloseLater(held, tally, closed, now)) this.#replicateAndRetry(phase, held, now)
-    else this.#writeBack(phase, held?.expiresAt !== undefined && !hasExpired, now)
+    else this.#writeBack(phase, held?.kind === 'live' && !hasExpired, now)
   }
 
-  /** The rule `reading`: the late write-back of an expiring value would undo its removal, just as a renewal does. */
-  #writeBack(phase: Asking, isExpiring: boolean, now: Now): void {
-    this.#mayRenew ||= isExpiring
-    if (isExpiring && phase.isForReads) this.#retry(phase, now)
-    else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
+  /** The rule `reading`: a late write-back of a value would undo its removal or delete, just as a late put does. */
+  #writeBack(phase: Asking, isValue: boolean, now: Now): void {
+    // An attempt without a range gets here too, although the next one may need no write-back.
+    const needsWritersRange = isValue && phase.isForReads
+    if (needsWritersRange) {
+      this.#mayRenew = true
+      this.#retry(phase, now)
+    } else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
   }
 
   /** The rule `lagging`: whether enough voters have only compared their open ranges with an older entry than `held`. */

@@ -133,17 +133,20 @@ describe('an agreed read after an interrupted one', () => {
 })
 
 describe('an agreed read after an interrupted write', () => {
-  it('asks as a writer for the range in which it writes back an expiring value', () => {
-    const [a, b, c] = voters()
-    a.write('k', 'old', 600_000)
-    run(300, a, b, c)
-    c.agree('k', { ...create('new'), ifVersion: undefined })
-    deliverSent(c, a, b)
-    isolate(c, a, b)
-    const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
-    expect(readAgreed(a, b)).toBe('old')
-    const [, , , isForReads] = asks.mock.lastCall ?? []
-    asks.mockRestore()
-    expect(isForReads).toBe(false)
-  })
+  it.each([600_000, undefined])(
+    'asks as a writer for the range in which it writes back a value with the ttl %s',
+    (ttlMs) => {
+      const [a, b, c] = voters()
+      a.write('k', 'old', ttlMs)
+      run(300, a, b, c)
+      c.agree('k', { ...create('new'), ifVersion: undefined })
+      deliverSent(c, a, b)
+      isolate(c, a, b)
+      const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
+      expect(readAgreed(a, b)).toBe('old')
+      const [, , , isForReads] = asks.mock.lastCall ?? []
+      asks.mockRestore()
+      expect(isForReads).toBe(false)
+    },
+  )
 })
