@@ -13,7 +13,8 @@ import {
   unlinkAll,
 } from '../replica-bench.ts'
 
-const SEEDS = { hasSeeds: true, seeds: ['ws://seeds', 'ws://foreign', 'ws://x', 'ws://y'] }
+/** These nodes reach a minority of their seeds, so without `startAlone` they would only wait for a first copy. */
+const SEEDS = { hasSeeds: true, startAlone: true, seeds: ['ws://seeds', 'ws://foreign', 'ws://x', 'ws://y'] }
 
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
   return readyCount > 0 && replica.awaitedMembers.length === 0
@@ -25,6 +26,7 @@ function copyOfStuckNode(): Record<'stuck' | 'healthy' | 'joiner', ReplicaBench>
   healthy.write('k', 'v')
   healthy.sent = []
   const joiner = ReplicaBench.ready('joiner', { wallMs: stuck.wallMs, replica: SEEDS })
+  joiner.failDials()
   linkAll(stuck, joiner)
   runHeartbeats(2, stuck, joiner)
   return { stuck, healthy, joiner }
@@ -103,12 +105,12 @@ describe('new nodes that are cut off during their first copy', () => {
   /** By then, they have given up on resuming the copy. */
   const LONG_HEARTBEATS = 70
 
-  function interrupted(): Record<'source' | 'other' | 'x' | 'y', ReplicaBench> {
+  function interrupted(startAlone = true): Record<'source' | 'other' | 'x' | 'y', ReplicaBench> {
     const replica = { pieceBytesMax: 50, pieceWindow: 1 }
     const [source, other] = cluster(['source', 'other'] as const, { replica })
     source.writeAll(keysOf('k', 40).map((key) => put(key, 30)))
     source.sent = []
-    const options = { wallMs: source.wallMs, replica: { ...replica, ...SEEDS } }
+    const options = { wallMs: source.wallMs, replica: { ...replica, ...SEEDS, startAlone } }
     const x = ReplicaBench.ready('x', options)
     const y = ReplicaBench.ready('y', options)
     linkAll(source, x, y)
@@ -124,6 +126,12 @@ describe('new nodes that are cut off during their first copy', () => {
     const { x, y } = interrupted()
     runHeartbeats(3, x, y)
     expect(x.readyCount).toBe(0)
+  })
+
+  it('never serve without `startAlone`, since they are a minority of their seeds', () => {
+    const { x, y } = interrupted(false)
+    runHeartbeats(LONG_HEARTBEATS, x, y)
+    expect([x.readyCount, y.readyCount]).toEqual([0, 0])
   })
 
   it('keep awaiting the source, although they have compared with each other', () => {
@@ -174,8 +182,10 @@ describe('new nodes that are cut off during their first copy', () => {
     const joiner = ReplicaBench.ready('joiner', { wallMs: source.wallMs, replica })
     joiner.step({ kind: 'linkUp', peer: 'source', heartbeat: source.replica.heartbeat, isEstablished: false })
     source.link(joiner)
+    joiner.failDials()
     joiner.advance(100)
-    while (joiner.replica.isJoining) deliverOnce(source, joiner)
+    for (let round = 0; round < 1_000 && joiner.replica.isJoining; round++) deliverOnce(source, joiner)
+    expect(joiner.replica.isJoining).toBe(false)
     expect(joiner.records).toContainEqual({ kind: 'establishment', isEstablished: false })
     expect(joiner.replica.run.isEstablished).toBe(false)
   })
@@ -312,6 +322,7 @@ describe('new nodes that reach each other first', () => {
     const [x, y] = newPair()
     runHeartbeats(5, x, y)
     const again = ReplicaBench.ready('y', { wallMs: y.wallMs, replica: SEEDS, log: y.records })
+    again.failDials()
     runHeartbeats(3, again)
     expect(isReady(again)).toBe(true)
   })
@@ -387,6 +398,7 @@ describe('a returning node', () => {
   it('is ready after a second if it is cut off', () => {
     const [a] = cluster(['a', 'b'] as const)
     const again = restarted(a, a.records)
+    again.failDials()
     again.advance(900)
     expect(isReady(again)).toBe(true)
   })
