@@ -75,7 +75,7 @@ const TEXTS = {
   conditionOnRewrittenValue:
     'a failed condition on a version is not checked, because the value was written back under a second version',
   deletedCountStays:
-    'a deleted count remains, because a crash, a lost disk, a wrong clock or a lack of memory prevented its reset',
+    'a deleted count remains, because a lost disk, a wrong clock or a lack of memory prevented its reset',
   deletedCountShows:
     'a deleted count reappears at another node, which has a shard that the marker has not seen, but no new reset yet',
   memberInsertedTwice:
@@ -138,7 +138,7 @@ export const STATED_EXCEPTIONS: Readonly<Partial<Record<Exemption, string>>> = {
   contestedExpiry: 'Exact results in races with an expiry',
   expiriesInOneMs: 'Exact results in races with an expiry',
   deletedCountShows: 'this other node made before the delete can reappear briefly',
-  deletedCountStays: 'or permanently if the deleting node crashes at that moment',
+  deletedCountStays: 'or permanently if the deleting node loses its disk',
   misdatedDeviceChange: 'Exact times of offline changes',
   writeBackAfterInterruption: 'After an interrupted call, or a restart or change of the voters',
   forgottenWriteOverPlainWrite: 'A plain write and an agreed one [can overwrite each other]',

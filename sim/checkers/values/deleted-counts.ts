@@ -1,40 +1,28 @@
 /**
  * Part of I30: the documented exception to the rule `recount`. If a run keeps adding to a shard that a delete marker
  * hides, the deleting node must reset the deleted part of the count. That part may remain only if the node could not do
- * so: it lost its disk, it crashed between logging the shard and logging the reset, it has not been in contact with the
- * run yet, it still considers its clock to be wrong, or a node that was short of memory removed the hidden shard
- * before the new one arrived.
+ * so: it lost its disk, it has not been in contact with the run yet, it still considers its clock to be wrong, or a node
+ * that was short of memory removed the hidden shard before the new one arrived.
  */
 
 import { type Entry, isRemoval, valueVersionOf } from '../../../src/core/model/entry.ts'
 import { runOf, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
-import { lettersOf, nameOf, type OriginId } from '../../../src/core/model/origin.ts'
+import { lettersOf, nameOf } from '../../../src/core/model/origin.ts'
 import { type CounterShard, decodeShard } from '../../../src/core/values/counter-shard.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
 import { isSeen, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
 
-interface Start {
-  readonly node: string
-  /** The version vector after the replay of the log. */
-  readonly seen: ReadonlyMap<OriginId, number>
-}
-
 type ShardWrite = Entry & { readonly shard: CounterShard }
 
 export class DeletedCounts {
   readonly #scene: Scene
-  readonly #starts: Start[] = []
   /** The deletes whose nodes have lost their disks since. */
   readonly #orphaned = new Set<MadeOperation>()
 
   constructor(scene: Scene) {
     this.#scene = scene
-  }
-
-  replayed({ name, host }: SimNode): void {
-    this.#starts.push({ node: name, seen: new Map(host?.replica.coverage.versionVector.toEntries()) })
   }
 
   diskReplaced({ name }: SimNode): void {
@@ -77,15 +65,7 @@ export class DeletedCounts {
     const clockState = deleter?.host?.replica.clockSkewDetector.state ?? 'ok'
     const mustWait = deleter === undefined || (ledger.circumstances.wasWrongClockBelieved() && clockState !== 'ok')
     if (this.#orphaned.has(deletion) || mustWait) return later.length > 0
-    if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
-    const resets = resetShards(ledger, addition).filter((one) => !isSeen(deletion.seen, one))
-    return this.#starts.some(
-      ({ node: started, seen }) =>
-        started === node &&
-        isSeen(seen, deletion.version) &&
-        later.some((one) => isSeen(seen, one)) &&
-        !resets.some((one) => isSeen(seen, one)),
-    )
+    return later.some((one) => this.#isGivenUpBefore(deletion, one))
   }
 }
 

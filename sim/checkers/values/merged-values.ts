@@ -51,10 +51,6 @@ export class MergedValues extends SceneChecker implements Checker {
       this.#checkIndex(node, replica, key)
   }
 
-  replayed(node: SimNode): void {
-    this.#deletedCounts.replayed(node)
-  }
-
   diskReplaced(node: SimNode): void {
     this.#deletedCounts.diskReplaced(node)
   }

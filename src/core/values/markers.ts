@@ -149,6 +149,11 @@ export function isDeleted({ deleted }: Markers, entry: EntryHead): boolean {
   return isSeen(entry) || isSeen(entry.renews ?? entry)
 }
 
+/** Whether a shard has replaced an entry whose count a delete has seen. */
+export function wasDeleted(markers: Markers, former: Entry | undefined): boolean {
+  return former?.kind === 'live' && isDeleted(markers, former)
+}
+
 /** Whether an entry or event only removes a marker or an entry that markers hide, which is invisible to readers. */
 export function isUpkeep(entry: Entry, markers: Markers): boolean {
   return entry.expiresAt === REMOVED && (isMarkerKey(entry.key) || hides(markers, entry))

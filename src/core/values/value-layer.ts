@@ -54,6 +54,12 @@ export class ValueLayer extends MergedValues {
     }
   }
 
+  /** Runs after each record of the log, and each slice of one. */
+  afterReplay(): void {
+    this.indexes.owed.replay()
+    this.keyCount.keepUp()
+  }
+
   /** Runs after each step of the replica: updates the indexes, and does the upkeep. */
   settle(input: Input, mayBeInOpenBatch: boolean, now: Now): void {
     if (!this.families.hasEverHeld) return

@@ -25,6 +25,17 @@ export class ArrivedShards {
     if (wasHidden || !shards.has(shard.key)) shards.set(shard.key, shard)
   }
 
+  delete(shardKey: string): void {
+    const valueKey = ownerOf(shardKey)
+    const shards = this.#byValue.get(valueKey)
+    shards?.delete(shardKey)
+    if (shards?.size === 0) this.#byValue.delete(valueKey)
+  }
+
+  *byValue(): Iterable<readonly [valueKey: string, shards: Iterable<ArrivedShard>]> {
+    for (const [valueKey, shards] of this.#byValue) yield [valueKey, shards.values()]
+  }
+
   /** Removes and returns up to `max` shards of the values that are due. */
   take(max: number, isDue: (valueKey: string) => boolean = () => true): readonly ArrivedShard[] {
     const taken: ArrivedShard[] = []

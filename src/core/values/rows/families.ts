@@ -76,6 +76,8 @@ export class Families implements RowObserver {
   /** Whether the store has ever contained a hidden key, and whether a client's key has ever started with U+10FFFF. */
   hasEverHeld = false
   hasLastKeys = false
+  /** Cleared when the first indexes are created. Until then, only the changes that the rule `owed` needs are reported. */
+  isReplaying = true
   readonly #store: Store
   readonly #records: EntryRecords
   readonly #table: FamilyTable
@@ -85,8 +87,7 @@ export class Families implements RowObserver {
   readonly #endedRows = new RowSet()
   readonly #objects = new Map<number, IndexedFamily & { readonly name: Uint8Array }>()
   readonly #freeNumbers: number[] = []
-  /** `undefined` until the first `takeChanges`, so that changes do not accumulate during recovery. */
-  #changes: FamilyChange[] | undefined
+  #changes: FamilyChange[] = []
   /** The previous state of the row that is changing, saved by `rowWillChange`. */
   #previousExpiry = 0
   #previousBytes = 0
@@ -169,8 +170,8 @@ export class Families implements RowObserver {
 
   /** Returns the changes of indexed families since the last call. Call it before `Store.advance`, which reuses rows. */
   takeChanges(): readonly FamilyChange[] {
-    const changes = this.#changes ?? []
-    if (changes.length > 0 || this.#changes === undefined) this.#changes = []
+    const changes = this.#changes
+    if (changes.length > 0) this.#changes = []
     return changes
   }
 
@@ -314,10 +315,12 @@ export class Families implements RowObserver {
     const records = this.#records
     const key = records.keyAt(row)
     const livingBefore = family.rows.size + family.markers.length
-    const mayRecount = was !== 'empty' && family.markers.length > 0 && isShardKey(key)
-    const former = mayRecount && this.#previousEntry !== undefined ? detachedEntry(this.#previousEntry) : undefined
+    const mayRecount = family.markers.length > 0 && isShardKey(key)
+    const previous = mayRecount && was !== 'empty' ? this.#previousEntry : undefined
+    const former = previous && detachedEntry(previous)
     this.#previousEntry = undefined
-    this.#changes?.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
+    if (mayRecount || !this.isReplaying)
+      this.#changes.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
     family.latestAt = Math.max(family.latestAt, records.timeAt(row))
     if (is !== 'empty') family.heldSince = Math.min(family.heldSince, this.#store.heldSinceAt(row))
     family.bytes += (is === 'living' ? this.#bytesAt(row) : 0) - (was === 'living' ? this.#previousBytes : 0)

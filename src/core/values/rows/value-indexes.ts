@@ -11,11 +11,12 @@ import { collectionKeyOf, isMarkerKey, isShardKey } from '../../model/hidden-key
 import { inRange, type KeyRange } from '../../model/key-range.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
-import { isDeleted } from '../markers.ts'
+import { wasDeleted } from '../markers.ts'
 import type { Value } from '../value.ts'
 import { ArrivedShards } from './arrived-shards.ts'
 import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
 import { ListedValue } from './listed-value.ts'
+import { OwedResets } from './owed-resets.ts'
 import { ShardCache } from './shard-cache.ts'
 import { type IndexSources, ValueIndex } from './value-index.ts'
 
@@ -30,6 +31,7 @@ export class ValueIndexes {
   readonly families: Families
   /** `Upkeep` drains these shards in the step that completes their value, or once the node may write again. */
   readonly arrived: ArrivedShards = new ArrivedShards()
+  readonly owed: OwedResets
   /** The memory used by living entries that markers hide. Read-only for other classes. */
   hiddenBytes = 0
   /** The part of `hiddenBytes` that belongs to cache keys. */
@@ -46,12 +48,12 @@ export class ValueIndexes {
   readonly #hiddenOf = new Map<IndexedFamily, { readonly count: number; readonly bytes: number }>()
   /** The keys of the values whose markers have hidden or shown elements. */
   readonly #reset = new Set<string>()
-  #hasBegun = false
 
   /** `smallMax`: a value with more entries is large. */
   constructor(store: Store, smallMax: number, evictPrefixes: readonly string[] = [], memoryBytesMax = 0) {
     this.#evictPrefixes = evictPrefixes
     this.families = new Families(store)
+    this.owed = new OwedResets(store, this.families, this.arrived)
     const shardCache = new ShardCache(memoryBytesMax)
     this.#sources = { store, families: this.families, scores: new RowNumbers(Float64Array), shardCache }
     this.#smallMax = smallMax
@@ -131,7 +133,7 @@ export class ValueIndexes {
 
   /** Applies the store's recent changes to the indexes. */
   update(nowMs: number): void {
-    if (!this.#hasBegun) this.#createLargeIndexes(nowMs)
+    if (this.families.isReplaying) this.#createLargeIndexes(nowMs)
     const changes = this.families.takeChanges()
     if (changes.length === 0) return
     const changed = new Set(changes.map(({ family }) => family))
@@ -164,7 +166,8 @@ export class ValueIndexes {
   }
 
   #createLargeIndexes(nowMs: number): void {
-    this.#hasBegun = true
+    this.owed.replay()
+    this.families.isReplaying = false
     for (const family of [...this.families.indexed()])
       if (!this.families.listIfSmall(family) && this.isLarge(family)) this.#createIndex(family, nowMs)
   }
@@ -175,9 +178,7 @@ export class ValueIndexes {
     if (index === undefined || isMarker) return
     index.update(row, key, isRenewed ? 'renewed' : 'changed')
     const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
-    if (!mayRecount) return
-    const wasHidden = former?.kind === 'live' && isDeleted(index.markers, former)
-    this.arrived.add({ key, former }, wasHidden)
+    if (mayRecount) this.arrived.add({ key, former }, wasDeleted(index.markers, former))
   }
 
   /** Returns the index of a family, replacing it if it is outdated, or `undefined` if the family needs none yet. */

@@ -12,6 +12,7 @@ import type { Dot } from '../counter-shard.ts'
 import { isDeleted } from '../markers.ts'
 import { resetUpTo } from '../removals.ts'
 import type { ArrivedShard } from '../rows/arrived-shards.ts'
+import type { RunShard } from '../shard-list.ts'
 import type { Transaction } from '../transaction.ts'
 
 export function resetDeletedCount(value: Transaction, { key, former }: ArrivedShard, store: Store): void {
@@ -27,8 +28,13 @@ export function resetDeletedCount(value: Transaction, { key, former }: ArrivedSh
   const isStillCounted = (dot: Dot | undefined): dot is Dot =>
     dot !== undefined && dot.at >= shard.since && dot.at > (counter.resets.get(run)?.at ?? 0)
   const counted = dots.filter(isStillCounted).map((dot) => [run, dot] as const)
-  const hasCompacted = (shard.context?.compactedAt ?? 0) > 0
+  // A restart repeats recounts, so a compaction that has already lost to a reset needs no further one.
+  const hasCompacted = isCompaction(arrived) && isCompaction(counter.latest)
   if (counted.length > 0 || hasCompacted) resetUpTo(value, element, counter, [...counted, ...counter.resets])
+}
+
+function isCompaction(one: RunShard | undefined): boolean {
+  return (one?.shard.context?.compactedAt ?? 0) > 0
 }
 
 /** The shards of an element that delete markers hide. */
