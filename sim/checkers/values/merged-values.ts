@@ -22,6 +22,7 @@ import { DeletedCounts } from './deleted-counts.ts'
 import { totalsAfterEviction } from './evicted-totals.ts'
 import { ExpiringTotals } from './expiring-totals.ts'
 import { indexFault } from './kept-index.ts'
+import { earlyLastRemoval } from './last-shards.ts'
 import { expiryFault } from './marked-expiry.ts'
 import { remainingMarker } from './swept-markers.ts'
 
@@ -35,16 +36,18 @@ export class MergedValues extends SceneChecker implements Checker {
   readonly rule =
     'a merged value is the sum of all increments that no reset had seen, and keeps each element that no removal had seen'
   readonly needsWholeCluster = true
-  readonly handles: Handles = { inputs: ['write', 'tick'] }
+  readonly handles: Handles = { inputs: ['write', 'tick', 'backgroundWork'] }
   readonly #agreedExpiry = new AgreedExpiry(this.scene)
   readonly #deletedCounts = new DeletedCounts(this.scene)
   /** The values that have had a marker ever since the end of the run. */
   #markedKeys: readonly string[] = []
 
   /** The node has just used the index of each value in the call, so reading it again does not influence the run. */
-  stepped(node: SimNode, _now: Now, input: Input, _effects: readonly Effect[]): void {
+  stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const fault = input.kind === 'tick' ? this.#agreedExpiry.advance() : undefined
     if (fault !== undefined) throw this.broken(fault)
+    const early = input.kind === 'backgroundWork' ? earlyLastRemoval(this.scene, node, effects) : undefined
+    if (early !== undefined) throw this.broken(early)
     const key = input.kind === 'write' ? input.changes[0]?.key : undefined
     const replica = node.host?.replica
     if (key !== undefined && replica !== undefined && this.scene.valueLedger.keys.has(key))

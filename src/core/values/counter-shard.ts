@@ -2,7 +2,7 @@
  * A shard stores everything that one run has added to one element. Only that run adds to it, so concurrent additions
  * never overwrite each other. It may also carry a reset context, which records how much of each run's count was reset.
  *
- * A shard is stored as JSON: `[since, at, count, context, aloneAt]`, omitting missing fields at the end. A context is
+ * A shard is stored as JSON: `[since, at, count, context]`, omitting a missing context. A context is
  * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …], askedAt]`.
  *
  * A count with more digits than a double is a JSON number with a capital E, such as `12345678960000015E-8`. Releases up
@@ -20,7 +20,7 @@ export interface CounterShard extends Count {
   /** HLC of the latest addition; 0 before the first. */
   readonly at: number
   readonly context?: ResetContext | undefined
-  /** HLC at which this was the only shard left of a deleted counter. */
+  /** A fifth field, which only releases up to 0.9.0 write: they rewrite the last shard of a deleted counter with it. */
   readonly aloneAt?: number | undefined
 }
 
@@ -63,13 +63,12 @@ export function positionAt({ at, count, exact }: Dot, isGone = false, reset?: Do
 }
 
 export function encodeShard(shard: CounterShard): Uint8Array {
-  const { since, at, count, exact, context, aloneAt } = shard
+  const { since, at, count, exact, context } = shard
   const dot = [since, at, count]
-  const isBare = exact === undefined && context === undefined && aloneAt === undefined
+  const isBare = exact === undefined && context === undefined
   if (isBare && dot.every(isNatural)) return writeNaturals(dot)
   const fields: unknown[] = [since, at, packCount(shard)]
   if (context !== undefined) fields.push(packContext(context))
-  if (aloneAt !== undefined) fields.push(aloneAt)
   return keyBytesOf(JSON.stringify(fields))
 }
 

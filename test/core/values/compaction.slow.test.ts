@@ -16,6 +16,12 @@ import { MemoryNode } from './memory-node.ts'
 const NODES = 3
 /** More than the slack of a stamp, HLC. */
 const STEP_TIME = 40_000
+const UNHELD = {
+  isHeld: false,
+  early: undefined,
+  missed: collectionUpTo(0),
+  aloneSince: () => Number.POSITIVE_INFINITY,
+}
 
 interface Operation {
   readonly kind: 'add' | 'set' | 'delete' | 'compact'
@@ -120,11 +126,11 @@ it('every node computes the correct total after every step', async () => {
                       compact,
                       '',
                       {
+                        ...UNHELD,
                         stable,
-                        isHeld: false,
-                        early: undefined,
-                        missed: collectionUpTo(0),
                         hasEnded: ({ run }) => hasEnded(run),
+                        // No node can have seen a shard alone before the latest write that it knows.
+                        aloneSince: () => Math.max(...[...known].flatMap((one) => one.entries.map(({ time }) => time))),
                       },
                       0,
                     )
@@ -149,7 +155,7 @@ it('a compaction keeps every digit of a count that was reset', () => {
   }
   deleter.take(adder.write(add, '', 1e-9))
   deleter.now += 2 * STEP_TIME
-  const horizon = { stable: deleter.now, isHeld: false, early: undefined, missed: collectionUpTo(0) }
+  const horizon = { ...UNHELD, stable: deleter.now }
   expect(deleter.write(compact, '', { ...horizon, hasEnded: ({ run }) => run === 'r0' }, 0)).toHaveLength(1)
   // The run was forgotten by mistake.
   deleter.take(adder.write(add, '', 2e-9))
@@ -170,12 +176,7 @@ it('a count stays reset when a later compaction loses to a concurrent reset that
   const latter = other.write(deleteAll)
   first.now = stable
   first.take(old)
-  const compacted = first.write(
-    compact,
-    '',
-    { stable, isHeld: false, early: undefined, missed: collectionUpTo(0), hasEnded: ({ run }) => run === 'r0' },
-    0,
-  )
+  const compacted = first.write(compact, '', { ...UNHELD, stable, hasEnded: ({ run }) => run === 'r0' }, 0)
   expect(compacted).toHaveLength(1)
   for (const node of [first, other]) {
     node.take([...former, ...compacted, ...latter])

@@ -5,9 +5,9 @@
 
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { contentOf, readCounter } from '../../../src/core/values/counter.ts'
+import { contentOf } from '../../../src/core/values/counter.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const replica = { endedShardsMax: 0, valueVisitMs: 1_000 }
 const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: '', by })
@@ -64,44 +64,4 @@ it('removes all shards of a deleted counter whose deleting run has ended, withou
     expect([a, b].flatMap(takeEvents)).toEqual([])
   }
   for (const node of [a, b]) expect(node.value('hits').element('').shards).toEqual([])
-})
-
-it('removes the shards of a deleted counter on a node that only ever runs for half a minute', () => {
-  let node = ReplicaBench.ready('a')
-  node.change(add(1))
-  node.change({ kind: 'delete', key: 'hits' })
-  const log = []
-  for (let runs = 0; runs < 5; runs++) {
-    log.push(...node.records)
-    node = ReplicaBench.ready('a', { log: [...log], wallMs: node.wallMs + 100 })
-    for (let ms = 0; ms < 30_000; ms += 200) {
-      node.advance(200)
-      node.runBackgroundWork()
-      node.endTurn()
-      node.sync()
-    }
-  }
-  expect(node.value('hits').element('').shards).toEqual([])
-})
-
-it('waits anew before it removes the last shard of a counter that was deleted twice', () => {
-  const nodes = cluster(['a', 'b', 'c'] as const, { replica })
-  const [a, b] = nodes
-  const shards = () => readCounter(a.value('hits').element('')).shards
-  const runUntil = (holds: () => boolean) => {
-    for (let intervals = 0; intervals < 40 && !holds(); intervals++) run(1, ...nodes)
-    expect(holds()).toBe(true)
-  }
-  a.change(add(1))
-  a.change({ kind: 'delete', key: 'hits' })
-  const aloneAt = () => shards()[0]?.shard.aloneAt ?? 0
-  runUntil(() => aloneAt() > 0)
-  const first = aloneAt()
-  a.change(add(1))
-  b.change(add(7))
-  run(2, ...nodes)
-  a.change({ kind: 'delete', key: 'hits' })
-  // Otherwise a member could lose the reset before it learns that the 7 is removed.
-  runUntil(() => shards().length === 1 && aloneAt() > first)
-  runUntil(() => shards().length === 0)
 })

@@ -5,7 +5,7 @@
  */
 
 import { type Counter, readCounter } from '../counter.ts'
-import { type Dot, encodeShard, type Position, positionAt, type ResetContext } from '../counter-shard.ts'
+import { type Dot, type Position, positionAt, type ResetContext } from '../counter-shard.ts'
 import { type RunShard, restOf } from '../shard-list.ts'
 import { elementSum } from '../sums.ts'
 import type { Transaction } from '../transaction.ts'
@@ -25,17 +25,17 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
   const ended = shards.filter(horizon.hasEnded)
   const context = latest?.shard.context
-  // The rule `owner`: only its own run may write `aloneAt` into a shard, so a running one takes over the reset.
-  const deleting = deletingShardOf(counter)
-  const mustAdopt = deleting !== undefined && ended.includes(deleting) && aloneSince(deleting) === undefined
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
-  if (context !== undefined && isStable(context, stable)) {
-    const own = isThere || mustAdopt ? [] : shards.filter(({ run }) => run === value.run)
-    const hasRemoved = removeContained(value, counter, [...ended, ...own], stable)
-    if (hasRemoved && !mustAdopt) return
+  if (latest !== undefined && context !== undefined && isStable(context, stable)) {
+    const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
+    const needless = [...ended, ...own].filter((one) => isNeedless(one, counter))
+    for (const one of needless) removeShard(value, one)
+    if (needless.length > 0) return
+    // The rule `last`: like a marker, a reset stays until every member has the removals of what it has cancelled.
+    if (isLastShard(counter) && horizon.aloneSince(latest) + STAMP_SLACK <= stable) removeShard(value, latest)
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
-  if (!mustJoin && !mustAdopt && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
+  if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
   value.putShard(element, counter, { context: compactedContext(counter, ended, value.now) })
@@ -46,44 +46,18 @@ export function mayCompact(counter: Counter, currentRuns: ReadonlySet<string>, e
   const { shards, latest, isThere } = counter
   if (!isThere && latest !== undefined) return true
   const ended = shards.filter(({ run }) => !currentRuns.has(run))
-  const isRemovable = (one: RunShard): boolean => isContained(one, counter) && !hasSeenMore(one, counter)
-  if (latest !== undefined && ended.some((one) => one !== latest && isRemovable(one))) return true
+  if (latest !== undefined && ended.some((one) => isNeedless(one, counter))) return true
   return ended.filter((one) => !isContained(one, counter)).length > endedMax
 }
 
-/** Deletes the `removable` shards that the latest context makes redundant. Returns whether there were any. */
-function removeContained(
-  value: Transaction,
-  counter: Counter,
-  removable: readonly RunShard[],
-  stable: number,
-): boolean {
-  const { shards, latest } = counter
-  const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
-  for (const one of needless) removeShard(value, one)
-  const hasRemoved = needless.length > 0
-  const last = shards.length === needless.length + 1 ? deletingShardOf(counter) : undefined
-  if (last === undefined || !removable.includes(last)) return hasRemoved
-  removeLastShard(value, last, hasRemoved ? undefined : aloneSince(last), stable)
-  return true
+/** Whether the counter is deleted, and only the shard with its reset remains. */
+export function isLastShard({ shards, latest, isThere }: Counter): boolean {
+  return !isThere && latest !== undefined && shards.length === 1
 }
 
-/** The shard with the latest reset, if the counter is deleted. */
-function deletingShardOf({ latest, isThere }: Counter): RunShard | undefined {
-  return isThere ? undefined : latest
-}
-
-/** Removes the last shard of a deleted counter, once every member knows that it has been the last since `aloneAt`. */
-function removeLastShard(value: Transaction, last: RunShard, aloneAt: number | undefined, stable: number): void {
-  if (aloneAt === undefined) {
-    if (last.run === value.run) value.put(last.key, encodeShard({ ...last.shard, aloneAt: value.now }))
-  } else if (aloneAt + STAMP_SLACK <= stable) removeShard(value, last)
-}
-
-/** A shard keeps its `aloneAt` if the counter is used again, but that time says nothing about a later context. */
-function aloneSince({ shard: { aloneAt, context } }: RunShard): number | undefined {
-  if (aloneAt === undefined || context === undefined) return undefined
-  return aloneAt > Math.max(context.time, context.compactedAt) ? aloneAt : undefined
+/** Whether the latest context makes this other shard redundant. */
+function isNeedless(one: RunShard, counter: Counter): boolean {
+  return one !== counter.latest && isContained(one, counter) && !hasSeenMore(one, counter)
 }
 
 /** The rule `owner`: another run may have a later version of its shard, which a delete would replace. */
