@@ -140,4 +140,13 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     find: 'Math.max(time, hlcFromUnixMs(expiresAt))',
     replace: 'time',
   },
+  {
+    id: 'collected-memo-counts',
+    checker: 'I0',
+    text: 'The store still counts a memo that it has collected. Only its own assertion notices that.',
+    scenario: 'counting',
+    file: 'src/core/store/store.ts',
+    find: 'this.memoCount--;',
+    replace: ';',
+  },
 ]
