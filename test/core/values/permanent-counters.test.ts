@@ -7,6 +7,7 @@ import { cluster, runAlone } from '../clusters.ts'
 import { linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const KEY = 'hits'
+const ADD_ONE: Change = { kind: 'add', key: KEY, element: '', by: 1 }
 const ADD_TEN: Change = { kind: 'add', key: KEY, element: '', by: 10 }
 
 type Pair = readonly [requester: ReplicaBench, other: ReplicaBench]
@@ -14,7 +15,7 @@ type Pair = readonly [requester: ReplicaBench, other: ReplicaBench]
 /** Both nodes know a counter of 1. They are then separated, and the first requests an expiry in 3 seconds. */
 function afterUnseenRequest(): Pair {
   const [requester, other] = cluster(['a', 'b'] as const)
-  requester.change({ ...ADD_TEN, by: 1 })
+  requester.change(ADD_ONE)
   runHeartbeats(1, requester, other)
   unlinkAll(requester, other)
   requester.change({ kind: 'touch', key: KEY, ttlMs: 3_000 })

@@ -91,14 +91,14 @@ it('a restart keeps the increments that followed the delete, also once the marke
 })
 
 it('a start does not index a huge value in one step for its reset', () => {
-  const { deleter, adder } = race(5_000)
+  const { deleter, adder } = race(2_100)
   deliverSent(deleter, adder)
   const restarted = restart(deleter, logWithoutReset(deleter))
   expect(restarted.replica.values.indexes.isPreparing(KEY)).toBe(true)
 })
 
 it('a huge value gets its reset once it is indexed', () => {
-  const { deleter, adder } = race(5_000)
+  const { deleter, adder } = race(2_100)
   deliverSent(deleter, adder)
   const restarted = restart(deleter, logWithoutReset(deleter))
   restarted.runBackgroundWork()
