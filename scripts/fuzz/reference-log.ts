@@ -55,7 +55,8 @@ export function writeReferenceLog({ seed, bytes }: { readonly seed: number; read
   let isDue = false
   let snapshot: LogRecord[] = []
   const state = {
-    incomingBytes: () => 0,
+    isMerging: () => false,
+    mergeSlice: () => {},
     memoryLimitBytes: () => Number.POSITIVE_INFINITY,
     liveBytes: () => (isDue ? 0 : Number.MAX_SAFE_INTEGER),
     endTurn: () => {},

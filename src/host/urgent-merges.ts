@@ -34,6 +34,13 @@ export class UrgentMerges {
     this.#mergeWhile((replica) => replica.memory.eviction.isMergeOverdue, now)
   }
 
+  /** Merges one slice. A stopped replica takes no more steps, but its log may still need a checkpoint of all entries. */
+  advance(now: Now): void {
+    const { replica, step, canStep } = this.#ports
+    if (canStep()) step({ kind: 'mergeSlice' }, now)
+    else replica().recoverSlice(now)
+  }
+
   finish(now: Now): void {
     this.#mergeWhile(({ store }) => store.isApplying, now)
   }

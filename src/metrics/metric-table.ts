@@ -93,7 +93,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge(
     'hearsay_memory_transfer_bytes',
-    'Additional memory used by pulls, reconciliations and backups in progress.',
+    'Additional memory used by pulls, reconciliations, checkpoints and backups in progress.',
     ({ status }) => status.memory?.transferBytes,
   ),
   gauge(

@@ -1,22 +1,19 @@
-/** What the quick and the slow tests of `backups` share. */
+/** Backups of a model state. */
 
 import { expect } from 'vitest'
 import { seededRng } from '../../sim/seeded-rng.ts'
 import type { Checkpoint } from '../../src/core/lifecycle/checkpoint-records.ts'
 import { type Backup, Backups, type BackupsOptions } from '../../src/host/disk/backups.ts'
-import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { checkpointName, type ModelState, stateAfter } from '../storage/checkpoint/model-state.ts'
 import { openImage } from '../storage/log-fixture.ts'
 
 export const MIB = 2 ** 20
 
-/** The model cannot freeze: `frozen-backups.slow.test.ts` checks the content of frozen backups with a replica. */
 export function checkpointOf(state: ModelState, more: Partial<Checkpoint> = {}): Checkpoint {
   const records = state.snapshot()
   return {
     next: () => records.next(),
-    freeze: () => {},
-    entryBytes: 0,
+    isOvertaken: false,
     memoryBytes: 0,
     close: () => {},
     ...more,
@@ -27,12 +24,11 @@ export function backupsOf(state: ModelState, more: Partial<BackupsOptions> = {})
   return new Backups({
     owner: { cluster: 'c', name: 'n1' },
     rng: seededRng(3),
-    waitingBytesMax: () => HOST_DEFAULTS.backupQueueBytesMax,
     clock: { monoMs: () => 0 },
     snapshot: () => checkpointOf(state),
     endTurn: () => undefined,
-    isApplying: () => false,
-    endApplying: () => undefined,
+    isMerging: () => state.isMerging(),
+    mergeSlice: () => state.mergeSlice(),
     isOutgrownBy: () => false,
     ...more,
   })

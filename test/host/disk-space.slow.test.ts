@@ -11,7 +11,7 @@ import { DiskStage, put } from './disk-stage.ts'
 const SEGMENT_BYTES = 100_000
 const VALUE = 'x'.repeat(1_000)
 
-it('a checkpoint that begins while a pull is merged stays within the documented space', async () => {
+it('a checkpoint that becomes due while a pull is merged stays within the documented space', async () => {
   const stage = new DiskStage()
   const disk = stage.disk()
   // Just above the bound that the test checks.
@@ -32,11 +32,14 @@ it('a checkpoint that begins while a pull is merged stays within the documented 
     return undefined
   })
   while (!host.reads.isApplying) await stage.time.advance(1)
+  let mergingMs = 0
   while (!host.isWritingCheckpoint) {
+    if (host.reads.isApplying) mergingMs++
     put(peer, 'overwritten', VALUE)
     await stage.time.advance(1)
   }
-  expect(host.reads.isApplying).toBe(true)
+  // The background work alone merges one entry per ms.
+  expect(mergingMs).toBeLessThan(200)
   await stage.time.advance(3_000)
 
   expect(host.checkpointsWritten).toBe(1)

@@ -5,6 +5,7 @@ import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { fileName } from '../../src/storage/format/segment.ts'
 import type { Log, LogOptions } from '../../src/storage/log/log-options.ts'
 import { logFiles, ModelState, stateAfter, story } from './checkpoint/model-state.ts'
+import { withSlowDrafts } from './checkpoint/slow-drafts.ts'
 import { appender, type Bench, beginOpen, bench, type Opened, openWell, repeatUntil } from './log-fixture.ts'
 
 export interface ModelLog extends Opened {
@@ -44,7 +45,10 @@ export function openModel(on: Bench, options: Partial<LogOptions> = {}): ModelLo
  * then.
  */
 export function justCheckpointed(seed: number): { image: Map<string, Uint8Array>; records: readonly LogRecord[] } {
-  const { on, append, appended } = openModel(bench(seed), { segmentBytesMax: 4000 })
+  const on = bench(seed)
+  const mount = on.disk.mount.bind(on.disk)
+  on.disk.mount = () => withSlowDrafts(mount(), on.time)
+  const { append, appended } = openModel(on, { segmentBytesMax: 4000 })
   const all = story(seed, { keys: 30, valueBytesMax: 60 })
   let image: Map<string, Uint8Array> | undefined
   on.disk.onOperation((verb, name) => {

@@ -237,22 +237,29 @@ describe('a cursor', () => {
     expect(b.replica.watchCursors.changesSince(cursor, {})).toMatchObject([{ key: 'k' }])
   })
 
-  it('is refused by a node whose checkpoint lacks a delete made since', () => {
+  /** The changes since a cursor on a restarted node, whose checkpoint began that many heartbeats after a delete. */
+  function changesAfterCheckpoint(heartbeats: number): unknown {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')
     runHeartbeats(1, a, b)
     const cursor = cursorOf(b)
     a.write('k')
-    runHeartbeats(1, a, b)
+    runHeartbeats(heartbeats, a, b)
     const [checkpoint, before] = [a.replica.snapshot(), a.records.length]
-    // The checkpoint takes its entries later than the rest of the state.
     runHeartbeats(8, a, b)
     expect(a.replica.store.heldCount).toBe(0)
-    const log: LogRecord[] = []
-    for (let next = checkpoint?.next(); next?.done === false; next = checkpoint?.next()) log.push(next.value)
-    const again = ReplicaBench.ready('a', { log: [...log, ...a.records.slice(before)], wallMs: a.wallMs })
+    const log: LogRecord[] = [...{ [Symbol.iterator]: () => checkpoint }, ...a.records.slice(before)]
+    const again = ReplicaBench.ready('a', { log, wallMs: a.wallMs })
     again.step({ kind: 'observeTime', time: cursor.at })
-    expect(again.replica.watchCursors.changesSince(cursor, {})).toBe('lost')
+    return again.replica.watchCursors.changesSince(cursor, {})
+  }
+
+  it('is refused by a node whose checkpoint lacks a delete made since', () => {
+    expect(changesAfterCheckpoint(8)).toBe('lost')
+  })
+
+  it('gets a delete that was collected while the node wrote its checkpoint', () => {
+    expect(changesAfterCheckpoint(1)).toMatchObject([{ key: 'k', kind: 'tombstone' }])
   })
 })
 

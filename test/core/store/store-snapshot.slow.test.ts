@@ -17,7 +17,7 @@ function foundIn(snapshot: StoreSnapshot, store: Store, list: 'entries' | 'omitt
   return KEYS.flatMap((key) => snapshot.entriesOf(store.summary.kOf(key))[list])
 }
 
-function restOf(snapshot: StoreSnapshot): Entry[] {
+function restOf(snapshot: Pick<StoreSnapshot, 'next'>): Entry[] {
   const entries: Entry[] = []
   for (let entry = snapshot.next(); entry !== undefined; entry = snapshot.next()) entries.push(entry)
   return entries
@@ -59,11 +59,11 @@ describe('a snapshot of a store', () => {
   it('lists each original entry once, however reads and changes interleave', async () => {
     const someReads = fc.array(fc.oneof(aStoreStep, aStoreStep, aStoreStep, fc.constant('read')), { size: 'medium' })
     await fc.assert(
-      fc.property(someSteps, someReads, fc.constantFrom(undefined, 0), (before, after, onlyFromRow) => {
+      fc.property(someSteps, someReads, (before, after) => {
         const bench = new SteppedStore()
         for (const step of before) bench.step(step)
         const held = heldOf(bench.store)
-        const snapshot = bench.store.takeSnapshot(onlyFromRow === 0 ? { ...WITH_VALUES, onlyFromRow } : WITH_VALUES)
+        const snapshot = bench.store.takeSnapshot(WITH_VALUES)
         const listed: (Entry | undefined)[] = []
         for (const step of after) {
           if (step === 'read') listed.push(snapshot.next())
@@ -131,13 +131,48 @@ describe('a snapshot of a store', () => {
     store.release(snapshot)
     expect(store.snapshotBytes).toBe(0)
   })
+})
 
-  it('copies no entry that a single pass has already read', () => {
+describe('the snapshot for a checkpoint', () => {
+  it('lists each entry of its instant once, however reads and changes interleave', async () => {
+    const someReads = fc.array(fc.oneof(aStoreStep, aStoreStep, aStoreStep, fc.constant('read')), { size: 'medium' })
+    await fc.assert(
+      fc.property(someSteps, someReads, (before, after) => {
+        const bench = new SteppedStore()
+        for (const step of before) bench.step(step)
+        const snapshot = bench.store.takeTableSnapshot()
+        const reader = { next: () => snapshot.next()?.entry }
+        const replayed = new SteppedStore()
+        for (const step of before) replayed.step(step)
+        replayed.store.collect(Number.POSITIVE_INFINITY)
+        const listed: (Entry | undefined)[] = []
+        for (const step of after) {
+          if (step === 'read') listed.push(reader.next())
+          else bench.step(step)
+        }
+        const all = [...listed.filter((entry) => entry !== undefined), ...restOf(reader)]
+        expect(all.sort(byKey)).toEqual(heldOf(replayed.store))
+      }),
+      { numRuns: depth(100, 1_000) },
+    )
+  })
+
+  it('copies no entry that it has already returned', () => {
     const store = newStore()
     putAll(store, 'k', 100)
-    const snapshot = store.takeSnapshot({ ...WITH_VALUES, onlyFromRow: 40 })
-    expect(restOf(snapshot)).toHaveLength(60)
+    const snapshot = store.takeTableSnapshot()
+    restOf({ next: () => snapshot.next()?.entry })
     putAll(store, 'k', 100)
+    expect(snapshot.memoryBytes).toBe(0)
+  })
+
+  it('returns its copies first, which frees them', () => {
+    const store = newStore()
+    putAll(store, 'k', 100)
+    const snapshot = store.takeTableSnapshot()
+    putAll(store, 'k', 10, 50)
+    expect(snapshot.memoryBytes).toBeGreaterThan(0)
+    for (let read = 0; read < 10; read++) snapshot.next()
     expect(snapshot.memoryBytes).toBe(0)
   })
 })

@@ -7,10 +7,9 @@ import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { depth } from '../../support/depth.ts'
-import { readFormat } from '../format/format-reader.ts'
 import { type Bench, bench, close, crash, openWell, write } from '../log-fixture.ts'
 import { Lives, openModel } from '../model-log.ts'
-import { filesOf, logFiles, ModelState, stateAfter, story, take } from './model-state.ts'
+import { ModelState, stateAfter, story, take } from './model-state.ts'
 
 /**
  * A slice of a checkpoint has 64 KiB. The first state fits into one slice; the second takes several, while entries are
@@ -96,7 +95,8 @@ function openTurn(seed: number, when: 'cut' | 'slice' | 'end'): OpenTurn {
     fsync: 'never',
     segmentBytesMax,
     state: {
-      incomingBytes: () => 0,
+      isMerging: () => false,
+      mergeSlice: () => {},
       memoryLimitBytes: () => Number.POSITIVE_INFINITY,
       liveBytes: () => {
         // The cut is near.
@@ -130,16 +130,6 @@ describe('a write that becomes visible during a turn and is logged at its end', 
         expect(report?.records).toBeLessThanOrEqual(history.length)
         expect(found.facts()).toBe(stateAfter(history.slice(0, report?.records)).facts())
       }
-    })
-
-    // The last slice may contain the write. The sync that the checkpoint awaits usually covers it, so crashes rarely show this.
-    it(`is among the records that its checkpoint requires of the log (${when})`, () => {
-      const { on, log } = openTurn(1, when)
-      close(on, log.log)
-      const files = logFiles(on.disk)
-      const { checkpoints, segments } = filesOf(files.keys())
-      const read = (name = '') => readFormat(files.get(name) ?? expect.unreachable())
-      expect(read(checkpoints[0]).records.at(-1)?.record).toEqual({ kind: 'end', through: read(segments.at(-1)).end })
     })
 
     it(`is counted once (${when})`, () => {

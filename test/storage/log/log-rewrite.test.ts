@@ -125,19 +125,16 @@ describe('a log rewrite', () => {
   })
 
   it('begins again when its new segment fails during the renaming of the checkpoint', () => {
-    // With these delays the write follows the renaming.
     const running = runBroken(bench(2))
     const { on, put, failOnce } = running
     let hasFailed = (): boolean => false
     on.disk.onOperation((verb) => {
-      if (verb === 'rename') hasFailed = failOnce('write', segmentName(2))
+      if (verb !== 'rename') return undefined
+      hasFailed = failOnce('write', segmentName(2))
+      on.time.afterTurn(put)
       return undefined
     })
-    repeatUntil(
-      on,
-      () => hasFailed(),
-      (step) => step < 100 && put(),
-    )
+    repeatUntil(on, () => hasFailed())
     on.time.runUntilIdle()
     expect(running.durable.at(-1)).toBe(running.state.seen - 1000)
     expectWhole(running)
