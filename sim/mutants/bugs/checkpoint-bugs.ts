@@ -9,7 +9,7 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     text: 'A checkpoint reads the stored entries as they are when it reaches them.',
     rule: 'instant',
     file: 'src/core/store/store.ts',
-    find: 'this.#held.willChange(row);',
+    find: 'this.#held.willChange(row, next);',
     replace: '',
   },
   {

@@ -11,7 +11,8 @@ import { type Entry, encodedSize, tombstone, valueVersionOf } from '../model/ent
 import type { LogRecord } from '../protocol/log-record.ts'
 import type { StagedEntries, UnfinishedExchange } from '../store/staged-entries.ts'
 import type { Store } from '../store/store.ts'
-import type { HeldEntry, TableSnapshot } from '../store/table/table-snapshot.ts'
+import type { HeldEntry } from '../store/table/saved-heads.ts'
+import type { TableSnapshot } from '../store/table/table-snapshot.ts'
 
 /** A table that has unread entries. */
 interface Table {
