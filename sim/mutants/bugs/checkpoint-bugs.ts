@@ -18,8 +18,8 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     text: 'A checkpoint lacks the entries that have changed before it reached them.',
     rule: 'instant',
     file: 'src/core/store/table/table-snapshot.ts',
-    find: 'if (this.#copyCount > 0)',
-    replace: 'if (false)',
+    find: 'return this.#copyCount > 0;',
+    replace: 'return false;',
   },
   {
     id: 'checkpoint-keeps-collected',

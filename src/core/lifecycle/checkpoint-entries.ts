@@ -14,6 +14,11 @@ import type { Store } from '../store/store.ts'
 import type { HeldEntry } from '../store/table/saved-heads.ts'
 import type { TableSnapshot } from '../store/table/table-snapshot.ts'
 
+/** One slice skips at most this many rows, which takes a few milliseconds. */
+export const SKIPPED_ROWS_MAX = 16_384
+/** A record that changes nothing. Its reader must let other work run before it requests the next one. */
+export const SLICE_END: LogRecord = { kind: 'held', entries: [] }
+
 /** A table that has unread entries. */
 interface Table {
   readonly snapshot: TableSnapshot
@@ -30,6 +35,8 @@ export class CheckpointEntries implements CheckpointCopies {
   readonly #knownToAllUpTo: number
   /** In the order of reading. Staged entries are first, since only their copies can end the checkpoint. */
   readonly #tables: Table[]
+  /** Since the latest `SLICE_END`. */
+  #skippedRows = 0
 
   constructor(store: Store, memory: MemoryGuard, exchanges: readonly UnfinishedExchange[]) {
     this.#store = store
@@ -81,13 +88,14 @@ export class CheckpointEntries implements CheckpointCopies {
     if (this.#memory.lacksRoomForStagedCopies(this.#stagedBytes)) this.#end('overtaken')
   }
 
-  /** The next record, which ends with the entry that takes it past `recordBytes`; `undefined` after the last. */
+  /** The next record, which ends at the latest with the entry that takes it past `recordBytes`; `undefined` after the last. */
   next(recordBytes: number): LogRecord | undefined {
     // An end without the remaining entries would look like a complete checkpoint.
     invariant(this.state === 'reading' || this.state === 'complete', 'a checkpoint is not read after it was given up')
     for (let [table] = this.#tables; table !== undefined; [table] = this.#tables) {
       const entries = this.#take(table.snapshot, recordBytes)
       if (entries.length > 0) return table.recordOf(entries)
+      if (!table.snapshot.isRead) return this.#endSlice()
       table.snapshot.close()
       this.#tables.shift()
     }
@@ -106,11 +114,20 @@ export class CheckpointEntries implements CheckpointCopies {
     this.#memory.checkpoints.delete(this)
   }
 
+  #endSlice(): LogRecord {
+    this.#skippedRows = 0
+    return SLICE_END
+  }
+
   #take(snapshot: TableSnapshot, recordBytes: number): Entry[] {
     const entries: Entry[] = []
-    for (let bytes = 0; bytes < recordBytes;) {
+    let bytes = 0
+    while (bytes < recordBytes && this.#skippedRows < SKIPPED_ROWS_MAX && !snapshot.isRead) {
       const held = snapshot.next()
-      if (held === undefined) break
+      if (held === undefined) {
+        this.#skippedRows++
+        continue
+      }
       for (const entry of this.#withHistory(held)) {
         entries.push(entry)
         bytes += encodedSize(entry)

@@ -6,6 +6,7 @@ import { type Entry, liveEntry, withoutValue } from '../../../src/core/model/ent
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Store } from '../../../src/core/store/store.ts'
 import type { StoreSnapshot } from '../../../src/core/store/store-snapshot.ts'
+import type { TableSnapshot } from '../../../src/core/store/table/table-snapshot.ts'
 import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { aStoreStep, heldOf, KEYS, newStore, SteppedStore, WITH_VALUES } from './stepped-store.ts'
@@ -21,6 +22,12 @@ function restOf(snapshot: Pick<StoreSnapshot, 'next'>): Entry[] {
   const entries: Entry[] = []
   for (let entry = snapshot.next(); entry !== undefined; entry = snapshot.next()) entries.push(entry)
   return entries
+}
+
+/** Continues past the skipped rows. */
+function readerOf(snapshot: TableSnapshot): Pick<StoreSnapshot, 'next'> {
+  const next = (): Entry | undefined => (snapshot.isRead ? undefined : (snapshot.next()?.entry ?? next()))
+  return { next }
 }
 
 function putAll(store: Store, prefix: string, count: number, valueBytes = 8): void {
@@ -141,7 +148,7 @@ describe('the snapshot for a checkpoint', () => {
         const bench = new SteppedStore()
         for (const step of before) bench.step(step)
         const snapshot = bench.store.takeTableSnapshot()
-        const reader = { next: () => snapshot.next()?.entry }
+        const reader = readerOf(snapshot)
         const replayed = new SteppedStore()
         for (const step of before) replayed.step(step)
         replayed.store.collect(Number.POSITIVE_INFINITY)
@@ -161,7 +168,7 @@ describe('the snapshot for a checkpoint', () => {
     const store = newStore()
     putAll(store, 'k', 100)
     const snapshot = store.takeTableSnapshot()
-    restOf({ next: () => snapshot.next()?.entry })
+    restOf(readerOf(snapshot))
     putAll(store, 'k', 100)
     expect(snapshot.memoryBytes).toBe(0)
   })

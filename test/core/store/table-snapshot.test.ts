@@ -50,9 +50,9 @@ class ChangingStore {
 }
 
 function restOf(snapshot: TableSnapshot): HeldEntry[] {
-  const rest: HeldEntry[] = []
-  for (let held = snapshot.next(); held !== undefined; held = snapshot.next()) rest.push(held)
-  return rest
+  const rest: (HeldEntry | undefined)[] = []
+  while (!snapshot.isRead) rest.push(snapshot.next())
+  return rest.filter((held) => held !== undefined)
 }
 
 describe('a snapshot of values that are renewed before they are read', () => {
