@@ -52,6 +52,40 @@ describe('a checkpoint that is due during a merge', () => {
     }
     expect(log.pendingBytes).toBeGreaterThan(0)
   })
+
+  it('is not postponed by merges that follow each other while the log is busy', () => {
+    const { running, merge } = merging(1)
+    const { on, log, state } = running
+    on.disk.slowSyncs(20)
+    const snapshot = vi.spyOn(state, 'snapshot')
+    const beginMerge = (): void => {
+      merge.slicesLeft = 1
+    }
+    // Each merge ends during a disk operation, and the next one begins before that operation completes.
+    on.disk.onOperation(() => void on.time.after(0, beginMerge))
+    for (let n = 1_000; n < 1_100; n++) {
+      running.append(write(n))
+      log.flush()
+      pass(on, 10)
+    }
+    expect(snapshot).toHaveBeenCalled()
+  })
+
+  it('lets the log continue if it is no longer due after the merge', () => {
+    const { running } = merging(1)
+    const { on, log, state } = running
+    const { mergeSlice } = state
+    on.time.afterTurn = (call) => void on.time.after(5, call)
+    state.mergeSlice = () => {}
+    for (let n = 1_000; n < 1_020; n++) {
+      running.append(write(n, 10))
+      pass(on, 20)
+    }
+    state.defersCheckpoints = true
+    state.mergeSlice = mergeSlice
+    flush(running)
+    expect(log.pendingBytes).toBe(0)
+  })
 })
 
 describe('a log rewrite during a merge', () => {
