@@ -103,6 +103,10 @@ describe('the copies of stored entries', () => {
     expect(overwritten().checkpoint.isOvertaken).toBe(false)
   })
 
+  it('end no backup that has few copies of its own', () => {
+    expect(overwritten().node.replica.memory.isOutgrownBy(LIMIT_BYTES / 16)).toBe(false)
+  })
+
   it('cause no eviction', () => {
     const { node } = overwritten({ evictPrefixes: ['k'] })
     expect(node.replica.store.liveCount).toBe(150)
