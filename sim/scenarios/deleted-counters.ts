@@ -6,14 +6,12 @@ import { byTime } from '../plan/workload.ts'
 import { World } from '../time/world.ts'
 import type { StoryFamily } from './scenario.ts'
 
-const SHAPE = { nodes: 3, seconds: 45, opsPerSecond: 1, faults: ['partition', 'crash', 'pause', 'hold'] }
+const SHAPE = { nodes: 3, seconds: 40, opsPerSecond: 1, faults: ['partition', 'crash', 'pause', 'hold'] }
 const EVERY_MS = 200
 /** The last of these calls deletes the counter. */
 const CALLS_PER_COUNTER = 4
 /** The cluster has formed by this time. */
 const FORMED_MS = 3_000
-/** The calls end this long before the faults do, so that the cluster is usually idle afterwards. */
-const CLEANUP_MS = 15_000
 
 export const deletedCounters: StoryFamily = {
   name: 'deleted-counters',
@@ -22,7 +20,7 @@ export const deletedCounters: StoryFamily = {
     const plan = drawPlan({ ...SHAPE, seed })
     let calls = 0
     const rng = new World(seed).rng('deleted counters')
-    const operations = drawValueOperations(rng, clientNames(SHAPE.nodes), plan.lengthMs - CLEANUP_MS, EVERY_MS, () => {
+    const operations = drawValueOperations(rng, clientNames(SHAPE.nodes), plan.lengthMs, EVERY_MS, () => {
       const key = `job-${Math.floor(calls / CALLS_PER_COUNTER)}`
       calls++
       return { how: calls % CALLS_PER_COUNTER === 0 ? 'delete' : 'add', key, element: '' }

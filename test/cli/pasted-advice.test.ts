@@ -1,11 +1,10 @@
 /** The flags and commands in a message work when they are pasted, whatever characters their values have. */
 
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { checkSecretFiles } from '../../src/cli/doctor/machine.ts'
 import { splitLine } from '../../src/cli/terminal/shell-words.ts'
-import { FOLDER_ADVICE } from '../../src/core/values/upkeep/refused-peers.ts'
 import { newFolder } from '../platform/folders.ts'
 import { itNeeds } from '../support/system.ts'
 import { run, start, startNode } from './command.ts'
@@ -32,27 +31,6 @@ it('the advised --prefix may begin with a dash', async () => {
   const advised = wordsIn((await watch.ended).stderr, /--prefix.*/)
   await run(['del', '--yes', '--url', node.url, ...advised])
   expect(await node.has('-a b/1')).toBe(false)
-})
-
-it('the commands for a node that cannot rejoin export its folder', async () => {
-  const scratch = newFolder()
-  const paths = { FOLDER: join(scratch, 'data'), COPY: join(scratch, 'copy'), FILE: join(scratch, 'export') }
-  const other = await startNode()
-  const refused = await startNode({ name: 'x', dataDir: paths.FOLDER, seeds: [other.url] })
-  await refused.put('order', 1)
-  await refused.close()
-  const [restore = [], serve = [], save = []] = Array.from(
-    FOLDER_ADVICE.matchAll(/`hearsay (.*?)`/g),
-    ([, line = '']) => line.split(' ').map((word) => paths[word as keyof typeof paths] ?? word),
-  )
-  const at = (address: string) => (word: string) => (word.startsWith('127.0.0.1:') ? address : word)
-  await run(restore)
-  const copy = start(serve.map(at('127.0.0.1:0')))
-  await expect.poll(() => copy.stdout.text).toContain('ws://')
-  await run(save.map(at(/ws:[^,]*/.exec(copy.stdout.text)?.[0] ?? '')))
-  copy.stop()
-  await copy.ended
-  expect(readFileSync(paths.FILE, 'utf8')).toBe('{"key":"order","value":1}\n')
 })
 
 itNeeds('modes')('the advised chmod names the secret file', () => {

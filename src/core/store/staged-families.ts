@@ -73,17 +73,6 @@ export class StagedFamilies {
     return bytes
   }
 
-  /** The keys in the value's list that the table still has. */
-  keysOf(owner: string): string[] {
-    const keys: string[] = []
-    let row = this.#heads.rowAt(this.#hashOf(owner), 0)
-    for (let left = this.countOf(owner); left > 0; left--) {
-      if (this.#records.isUsed(row)) keys.push(this.#records.keyAt(row))
-      row = this.#previousRows.get(row)
-    }
-    return keys
-  }
-
   /** Removes up to `max` rows from the value's list, and returns the keys of those that the table still has. */
   take(owner: string, max: number): string[] {
     const hash = this.#hashOf(owner)

@@ -163,7 +163,7 @@ function latestContext(shards: readonly RunShard[]): RunShard | undefined {
 }
 
 /** The later reset wins. Among compactions that build on the same reset, the latest wins. */
-export function compareContexts(a: ResetContext, b: ResetContext): number {
+function compareContexts(a: ResetContext, b: ResetContext): number {
   return a.time - b.time || byText(a.run, b.run) || a.compactedAt - b.compactedAt
 }
 

@@ -5,7 +5,6 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Input, Now, ReadInput } from '../protocol/step.ts'
 import { MergedValues } from './merged-values.ts'
 import { ReadPreparation } from './read-preparation.ts'
-import { SumGuard } from './upkeep/sum-guard.ts'
 import { Upkeep, type UpkeepPorts } from './upkeep/upkeep.ts'
 import { ValueEvents } from './value-events.ts'
 import { VisibleEntries } from './visible-entries.ts'
@@ -18,7 +17,6 @@ interface Parts extends Pick<UpkeepPorts, 'backlog'> {
 
 export class ValueLayer extends MergedValues {
   readonly upkeep: Upkeep
-  readonly sumGuard: SumGuard
   /** The entries as readers see them. */
   readonly visible: VisibleEntries
   readonly preparation: ReadPreparation
@@ -35,7 +33,6 @@ export class ValueLayer extends MergedValues {
       backlog: parts.backlog,
       writeOwn: (read, now) => parts.writes().writeOwn(read, now),
     })
-    this.sumGuard = new SumGuard(context, this)
     this.visible = new VisibleEntries(context.state, this)
     this.preparation = new ReadPreparation(context, this, (now) => parts.antiEntropy().runBackgroundWork(now))
     this.events = new ValueEvents(context.state, this, this.visible)

@@ -9,7 +9,6 @@ import { expect, it } from 'vitest'
 import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, set } from '../../../src/core/values/operations.ts'
-import { latestContextOf, rivalryOf } from '../../../src/core/values/rival-contexts.ts'
 import { compact } from '../../../src/core/values/upkeep/compaction.ts'
 import { depth } from '../../support/depth.ts'
 import { MemoryNode } from './memory-node.ts'
@@ -161,27 +160,6 @@ it('a compaction keeps every digit of a count that was reset', () => {
   // The run was forgotten by mistake.
   deleter.take(adder.write(add, '', 2e-9))
   expect(deleter.total).toBe(3e-9)
-})
-
-it('later compactions still show that a reset has not seen the latest count', () => {
-  const [compactor, absent] = [new MemoryNode('c'), new MemoryNode('x')]
-  const early = ['r0', 'r1'].flatMap((run) => new MemoryNode(run).write(add, '', 1))
-  const late = new MemoryNode('r2')
-  late.now += STEP_TIME
-  compactor.take([...early, ...late.write(add, '', 10)])
-  absent.take(early)
-  const shards: Entry[] = []
-  // The runs that the absent node knows end last.
-  for (const ended of ['r2', 'r2', 'r0', 'r0', 'r1']) {
-    compactor.now += 2 * STEP_TIME
-    const hasEnded = ({ run }: { run: string }) => run === ended
-    shards.push(...compactor.write(compact, '', { ...UNHELD, stable: compactor.now, hasEnded }, 0))
-  }
-  absent.now = compactor.now + STEP_TIME
-  const contextIn = (entries: readonly Entry[]) =>
-    latestContextOf(entries.filter((one) => one.kind === 'live').slice(-1))!
-  const reset = absent.write(deleteAll).filter(({ key }) => key.endsWith('x'))
-  expect(rivalryOf(contextIn(shards), contextIn(reset))?.unseen.map(({ run }) => run)).toEqual(['r2'])
 })
 
 it('a count stays reset when a later compaction loses to a concurrent reset that had not seen it', () => {

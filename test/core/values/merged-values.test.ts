@@ -160,7 +160,7 @@ describe('a merged value', () => {
       deliverAll(a, b)
       const removed = version(a)
       expect(removed).toBeGreaterThan(former)
-      runHeartbeats(30, a, b)
+      runHeartbeats(10, a, b)
       expect([a, b].map((node) => node.replica.store.tombstoneCount)).toEqual([0, 0])
       // The upkeep of a counter may raise it.
       expect(version(a)).toBeGreaterThanOrEqual(removed)

@@ -6,7 +6,6 @@
 
 import { type Counter, readCounter } from '../counter.ts'
 import { type Dot, type Position, positionAt, type ResetContext } from '../counter-shard.ts'
-import { isSummed } from '../rival-contexts.ts'
 import { type RunShard, restOf } from '../shard-list.ts'
 import { elementSum } from '../sums.ts'
 import type { Transaction } from '../transaction.ts'
@@ -98,15 +97,7 @@ function compactedContext(
   const runs = new Set(shards.map(({ run }) => run))
   const endedShards = new Set(ended)
   // Some nodes may still receive a deleted shard, so keep its position until the next compaction.
-  // The rule `rejoin` needs the latest count in the sum, which is the one that an absent node most likely lacks.
-  const latestAt = Array.from(former?.seen.values() ?? []).reduce(
-    (at, one) => (isSummed(one) ? Math.max(at, one.at) : at),
-    0,
-  )
-  for (const [run, position] of former?.seen ?? []) {
-    const isNeeded = !position.isGone || (position.at === latestAt && isSummed(position))
-    if (isNeeded && !runs.has(run)) keep(run, position, true)
-  }
+  for (const [run, position] of former?.seen ?? []) if (!position.isGone && !runs.has(run)) keep(run, position, true)
   for (const one of shards) {
     const { run, shard } = one
     const position = seen.get(run)

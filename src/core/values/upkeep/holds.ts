@@ -3,15 +3,14 @@
  * unreachable member, it writes a replicated *hold*. No node compacts until that member returns, or an operator
  * confirms that it is gone permanently.
  *
- * The rule `lapse`: the hold of a member without a disk expires, and so does one that an operator has confirmed.
- * Meanwhile it allows the compaction of runs that had ended before the member fell silent. So compaction lags, but does
- * not stop, in a fleet whose pods keep dying.
+ * The rule `lapse`: the hold of a member without a disk expires, and meanwhile allows the compaction of runs that had
+ * ended before the member fell silent. So compaction lags, but does not stop, in a fleet whose pods keep dying.
  */
 
 import type { Member } from '../../membership/member-table.ts'
 import type { ComputedChange } from '../../model/entry-change.ts'
 import { elementKeyOf } from '../../model/hidden-key.ts'
-import { hlcFromUnixMs, unixMsFromHlc } from '../../model/hybrid-clock.ts'
+import { unixMsFromHlc } from '../../model/hybrid-clock.ts'
 import { parseJson } from '../../model/json-text.ts'
 import { lettersOf, nameOf, type OriginId } from '../../model/origin.ts'
 import type { ReplicaState } from '../../state/replica-state.ts'
@@ -23,7 +22,7 @@ import type { RunShard } from '../shard-list.ts'
 export const HOLDS_KEY = ''
 const HOLDS = elementKeyOf(HOLDS_KEY, 's')
 const NO_BYTES = new Uint8Array(0)
-/** How long a member with an expiring hold may be cut off without harm to counters, whatever `forgetAfterMs` is. */
+/** How long a member without a disk may be cut off without harm to counters, whatever `forgetAfterMs` is. */
 const LAPSE_MS = 72 * 60 * 60 * 1_000
 /** The holds that wait for the first merged value. A cluster without such values forgets the oldest. */
 const UNWRITTEN_MAX = 4_096
@@ -31,25 +30,16 @@ const UNWRITTEN_MAX = 4_096
 /** Whether the holds allow the compaction of a shard whose run has ended. */
 export type MayCompact = (shard: RunShard) => boolean
 
-/** Stored as the JSON array of these fields. Releases up to 0.9.0 write the first two, and only into an expiring hold. */
-interface Hold {
-  /** The HLC at which the member last agreed with the node that forgot it. */
-  readonly time: number
-  /** The random letters of the runs of all members at that time. */
-  readonly letters: readonly string[]
-  /** Three days after the member fell silent, in Unix ms. */
-  readonly lapsesAt: number
-  /** Whether an operator has forgotten the member. */
-  readonly isConfirmed: boolean
-}
+/** The value of an expiring hold, as JSON: the runs of all members at the HLC `time`, when its member last agreed. */
+type KnownRuns = readonly [time: number, letters: readonly string[]]
 
 export class Holds {
   readonly #state: ReplicaState
   readonly #families: Families
   /** For each member that has a hold and has returned, the HLC at which this node noticed its return. */
   #returned: ReadonlyMap<string, number> = new Map()
-  /** Name → the hold of a member that this node has forgotten, until it is written. */
-  readonly #unwritten = new Map<string, { readonly hold: Hold; readonly expires: boolean }>()
+  /** Name → the hold of an unreachable member that this node has forgotten, until it is written. */
+  readonly #unwritten = new Map<string, ComputedChange>()
 
   constructor(state: ReplicaState, families: Families) {
     this.#state = state
@@ -67,8 +57,8 @@ export class Holds {
     }
     if (first === undefined) return () => true
     // A run that had ended before the first of these members fell silent had also ended before the others did.
-    const { time, letters } = this.#holdAt(first)
-    return ({ run, shard }) => Math.max(shard.since, shard.at) < time && !letters.includes(run)
+    const [time, letters] = readKnownRuns(records.entryAt(first).value ?? NO_BYTES)
+    return ({ run, shard }) => shard.since < time && !letters.includes(run)
   }
 
   /** The names whose holds never expire, sorted. Those with a run in `runs` have returned, which ends a hold too. */
@@ -82,40 +72,23 @@ export class Holds {
   }
 
   /** Records that this node has forgotten a member because it was unreachable. */
-  forgot(member: Member, isVolatile: boolean, silenceMs: number): void {
+  forgot({ name, knownRuns, knownRunsTime }: Member, isVolatile: boolean, silenceMs: number): void {
+    const key = HOLDS + name
     if (isVolatile && silenceMs >= LAPSE_MS) return
-    this.#add(member.name, this.#holdFor(member, silenceMs), isVolatile)
-  }
-
-  /** Whether the member was forgotten automatically, and no operator has confirmed that yet. */
-  awaitsOperator(name: string): boolean {
-    return this.#holdOf(name)?.isConfirmed === false
+    const known: KnownRuns = [knownRunsTime, knownRuns.map(lettersOf)]
+    const expiresAt = unixMsFromHlc(this.#state.clock.last) + Math.ceil(LAPSE_MS - silenceMs)
+    const content = isVolatile ? { value: keyBytesOf(JSON.stringify(known)), expiresAt } : { value: NO_BYTES }
+    this.#unwritten.set(name, { kind: 'putUntil', key, ...content })
+    const [oldest = ''] = this.#unwritten.keys()
+    if (this.#unwritten.size > UNWRITTEN_MAX) this.#unwritten.delete(oldest)
   }
 
   /**
-   * Records that an operator has forgotten a member, who may be mistaken. `member` is missing if it was already
-   * forgotten. Returns the changes to write.
+   * Returns the change that removes a member's hold, if any. Called when an operator confirms that it will not return.
    */
-  confirm(name: string, member: Member | undefined, silenceMs: number): readonly ComputedChange[] {
-    const former = member === undefined ? this.#holdOf(name) : this.#holdFor(member, silenceMs)
-    if (former === undefined) return []
-    this.#add(name, { ...former, isConfirmed: true }, true)
-    return this.#families.hasEverHeld ? this.#takeUnwritten() : []
-  }
-
-  #holdFor({ heartbeat, knownRuns, knownRunsTime }: Member, silenceMs: number): Hold {
-    const silentSinceMs = this.#nowMs - Math.floor(silenceMs)
-    const unconfirmed = { lapsesAt: silentSinceMs + LAPSE_MS, isConfirmed: false }
-    if (knownRunsTime > 0) return { ...unconfirmed, time: knownRunsTime, letters: knownRuns.map(lettersOf) }
-    // A node that has started since has never shared a view with the member. If that allowed nothing, a fleet in which the
-    // new pods forget the old ones would never compact.
-    return { ...unconfirmed, time: hlcFromUnixMs(silentSinceMs - LAPSE_MS), letters: [lettersOf(heartbeat.origin)] }
-  }
-
-  #add(name: string, hold: Hold, expires: boolean): void {
-    this.#unwritten.set(name, { hold, expires })
-    const [oldest = ''] = this.#unwritten.keys()
-    if (this.#unwritten.size > UNWRITTEN_MAX) this.#unwritten.delete(oldest)
+  release(name: string): readonly ComputedChange[] {
+    this.#unwritten.delete(name)
+    return this.#names().includes(name) ? [{ kind: 'removeVersion', key: HOLDS + name }] : []
   }
 
   /**
@@ -126,43 +99,9 @@ export class Holds {
     const back = this.#names().filter((name) => present.has(name))
     this.#returned = new Map(back.map((name) => [name, this.#returned.get(name) ?? this.#state.clock.last]))
     const done = [...this.#returned].filter(([, at]) => at <= stable)
-    const removals = done.map(([name]): ComputedChange => ({ kind: 'removeVersion', key: HOLDS + name }))
-    return [...removals, ...this.#takeUnwritten()]
-  }
-
-  #takeUnwritten(): readonly ComputedChange[] {
-    const changes = Array.from(this.#unwritten, ([name, { hold, expires }]): ComputedChange => {
-      const key = HOLDS + name
-      if (expires && hold.lapsesAt <= this.#nowMs) return { kind: 'removeVersion', key }
-      const value = keyBytesOf(JSON.stringify([hold.time, hold.letters, hold.lapsesAt, hold.isConfirmed]))
-      return { kind: 'putUntil', key, value, expiresAt: expires ? hold.lapsesAt : undefined }
-    })
+    const added = [...this.#unwritten.values()]
     this.#unwritten.clear()
-    return changes
-  }
-
-  get #nowMs(): number {
-    return unixMsFromHlc(this.#state.clock.last)
-  }
-
-  #holdOf(name: string): Hold | undefined {
-    const { store } = this.#state
-    const row = store.rowOf(HOLDS + name)
-    return this.#unwritten.get(name)?.hold ?? (this.#rows().includes(row) ? this.#holdAt(row) : undefined)
-  }
-
-  /** Malformed bytes allow no compaction. */
-  #holdAt(row: number): Hold {
-    const { value = NO_BYTES, time: writtenAt, expiresAt } = this.#state.store.records.entryAt(row)
-    const json = parseJson(readKey(value, 0, value.length))
-    const [time, letters, lapsesAt, isConfirmed] = Array.isArray(json) ? json : []
-    const isValid = typeof time === 'number' && Array.isArray(letters)
-    return {
-      time: isValid ? time : 0,
-      letters: isValid ? letters : [],
-      lapsesAt: typeof lapsesAt === 'number' ? lapsesAt : (expiresAt ?? unixMsFromHlc(writtenAt) + LAPSE_MS),
-      isConfirmed: isConfirmed === true,
-    }
+    return [...done.map(([name]): ComputedChange => ({ kind: 'removeVersion', key: HOLDS + name })), ...added]
   }
 
   #names(rows: readonly number[] = this.#rows()): readonly string[] {
@@ -175,4 +114,11 @@ export class Holds {
     const all = this.#families.rowsOf(HOLDS_KEY).flatMap((rows) => Array.from(rows))
     return all.filter((row) => records.keyAt(row).startsWith(HOLDS))
   }
+}
+
+/** Malformed bytes allow no compaction. */
+function readKnownRuns(bytes: Uint8Array): KnownRuns {
+  const json = parseJson(readKey(bytes, 0, bytes.length))
+  const isValid = Array.isArray(json) && typeof json[0] === 'number' && Array.isArray(json[1])
+  return isValid ? [json[0], json[1]] : [0, []]
 }
