@@ -6,7 +6,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const add = (key: string, by = 1): Change => ({ kind: 'add', key, element: '', by })
 const remove = (key: string): Change => ({ kind: 'delete', key })
@@ -91,4 +91,24 @@ describe('a last shard that release 0.9.0 has rewritten with a time', () => {
     runFor(20_000, node)
     expect(shardsAt(node)).toEqual([])
   })
+})
+
+it('keeps the reset of a forgotten member, which would otherwise cancel a new count when it returns', () => {
+  const replica = { forgetAfterMs: 60_000 }
+  const [a, b] = cluster(['a', 'b'] as const, { replica })
+  const x = ReplicaBench.ready('x', { wallMs: a.wallMs, replica: { ...replica, isVolatile: true, hasSeeds: true } })
+  for (const node of [a, b, x]) node.sent = []
+  linkAll(a, b, x)
+  runHeartbeats(40, a, b, x)
+  a.change(add('hits', 5))
+  runHeartbeats(3, a, b, x)
+  x.change(remove('hits'))
+  runHeartbeats(1, a, b, x)
+  for (let round = 0; round < 60 && shardsAt(a).length > 1; round++) runHeartbeats(1, a, b, x)
+  expect(shardsAt(a)).toHaveLength(1)
+
+  isolate(x, a, b)
+  runHeartbeats(150, a, b)
+  expect(a.replica.members.get('x')).toBeUndefined()
+  expect(shardsAt(a)).toHaveLength(1)
 })

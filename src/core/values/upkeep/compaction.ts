@@ -32,7 +32,10 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
     for (const one of needless) removeShard(value, one)
     if (needless.length > 0) return
     // The rule `last`: like a marker, a reset stays until every member has the removals of what it has cancelled.
-    if (isLastShard(counter) && horizon.aloneSince(latest) + STAMP_SLACK <= stable) removeShard(value, latest)
+    const isDue = isLastShard(counter) && horizon.aloneSince(latest) + STAMP_SLACK <= stable
+    // A run under a hold may return with its reset, which would then win over the compactions of a new count.
+    const mayReturn = latest.run !== value.run && !horizon.hasEnded(latest)
+    if (isDue && !mayReturn) removeShard(value, latest)
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
   if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
