@@ -226,7 +226,10 @@ export class ValueEstimate {
   /** A shard keeps the reset that its run has made. */
   #shardBytesOf(element: string): number {
     const shards = this.#original?.element(element).shards ?? []
-    return shards.reduce((sum, { value }) => sum + value.length, SHARD_BYTES + (this.#mayHideResets ? this.#listBytes : 0))
+    return shards.reduce(
+      (sum, { value }) => sum + value.length,
+      SHARD_BYTES + (this.#mayHideResets ? this.#listBytes : 0),
+    )
   }
 
   /** The rule `restart`: the first element of a new value touches the shards of the previous one. */
