@@ -213,7 +213,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A node accepts values from its peers until its process is killed.',
     file: GUARD,
-    find: 'options.memoryCeilingBytes === 0',
+    find: 'this.#context.options.memoryCeilingBytes === 0',
     replace: 'true',
   },
   {
