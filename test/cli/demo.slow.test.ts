@@ -94,7 +94,9 @@ describeTogether('the demo', () => {
     const shownCommands = shownSteps.map((step) => `${step.trimEnd()}\n`).join('')
     const asShown = (text: string): string =>
       masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
-    expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
+    // Only the first of the demo's ports is reserved. If another test has one of the others, the demo moves on.
+    const started = script.output.slice(0, script.output.indexOf('\n\nTry:')).replace(/^(Port \d+ is in use.*\n)+/, '')
+    expect(asShown(started)).toBe(asShown(shownStart))
     const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
     expect(typed.length).toBeGreaterThan(8)
     const [, watchWords = ''] = /^npx hearsay (watch .*) --url \S+:7072$/m.exec(TOUR.text) ?? []
