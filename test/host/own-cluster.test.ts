@@ -58,7 +58,12 @@ function world() {
       machinesAt: (address) => (address === 'peers' ? addresses.length : 1),
     }
   }
-  return { stage, wait, start, stop, write, production, trial, resolving }
+  /** Silences the open links, and all dials until `stage.net.deaf` is reset. */
+  function cutLinks(): void {
+    stage.net.deaf = true
+    for (const end of stage.net.ends) end.dead = true
+  }
+  return { stage, wait, start, stop, write, production, trial, resolving, cutLinks }
 }
 
 const serves = ({ host }: Started): boolean => host.notReady === undefined
@@ -85,7 +90,17 @@ describe('a node without data', () => {
     const a = start('a', ALL)
     await wait(2_000)
     expect([a, b].map(serves)).toEqual([true, true])
-    expect(b.host.founders).toEqual([a.host.replica.origin])
+    expect(b.host.founders).toEqual(a.host.founders)
+  })
+
+  it('no longer counts seeds whose links have fallen silent', async () => {
+    const { start, wait, cutLinks } = world()
+    const [, b, c] = ALL.map((name) => start(name, ALL)) as [Started, Started, Started]
+    await wait(250)
+    expect(b.host.peering.links.count).toBe(2)
+    cutLinks()
+    await wait(20_000)
+    expect([b, c].map(serves)).toEqual([false, false])
   })
 
   it('no longer counts a seed that has gone', async () => {
@@ -250,6 +265,28 @@ describe('two clusters', () => {
     const t = start('t', ALL, { disk: 'trial', ...MERGE })
     await wait(5_000)
     expect([has(a, 'test'), has(t, 'live')]).toEqual([true, true])
+  })
+
+  it.each([
+    ['is still running', false],
+    ['has restarted', true],
+  ])('merge if one node has counted towards both, missed the first founding, and %s', async (_, restarts) => {
+    const { stage, start, stop, wait, write, cutLinks } = world()
+    const [first, b] = [start('a', ALL), start('b', ALL)]
+    await wait(250)
+    cutLinks()
+    await wait(1_000)
+    await write(first, 'early')
+    await stop(first)
+    if (restarts) await stop(b)
+    stage.net.deaf = false
+    if (restarts) start('b', ALL)
+    const c = start('c', ALL)
+    await wait(10_000)
+    await write(c, 'late')
+    const a = start('a', ALL)
+    await wait(10_000)
+    expect([has(a, 'late'), has(c, 'early')]).toEqual([true, true])
   })
 
   it('merge if a shop has started alone, even after its restart', async () => {

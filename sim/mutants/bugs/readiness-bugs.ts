@@ -77,6 +77,16 @@ export const READINESS_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'founder-forgets-cofounders',
+    rule: 'cofounders',
+    checker: 'I3',
+    text: 'New nodes that are separated while they found their cluster end as two clusters that refuse each other.',
+    scenario: 'cold-starts',
+    file: 'src/core/lifecycle/startup.ts',
+    find: '[run.origin, ...cofounders]',
+    replace: '[run.origin]',
+  },
+  {
     id: 'any-seed-merges',
     rule: 'apart',
     checker: 'I25',

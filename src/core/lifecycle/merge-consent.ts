@@ -75,7 +75,7 @@ export class MergeConsent {
     const knownRun = this.#knownRunOf(nameOf(origin), isVolatile)
     if (knownRun === undefined) return false
     // This very process has found its disk empty, so no clock is needed.
-    if (founders.join() === origin) return true
+    if (founders.includes(origin)) return true
     const lastSeen = Math.max(birthOf(knownRun), this.#context.state.coverage.versionVector.get(knownRun))
     return founders.every((founder) => birthOf(founder) > lastSeen)
   }

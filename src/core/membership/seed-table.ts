@@ -255,7 +255,8 @@ export class SeedTable {
     const peers = [...linked].filter((peer) => members.get(peer)?.heartbeat.address === seed.address)
     const isNewAndPresent = (name: string): boolean => {
       const member = members.get(name)
-      const isPresent = linked.has(name) || (linked.size > 0 && member?.status === 'alive')
+      // A link stays open for seconds after a partition has begun.
+      const isPresent = linked.size > 0 && member?.status === 'alive'
       return isPresent && member?.heartbeat.joining === true && !isDialOnly(member.heartbeat)
     }
     const names = [...seed.names, ...peers].filter(isNewAndPresent)
