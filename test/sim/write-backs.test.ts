@@ -115,15 +115,15 @@ describe('an agreed write that arrives after a read has returned a plain one', (
   const AGREED_PUT: Call = { node: 'n1', change: { kind: 'put', key: KEY, value: VALUE.value }, begin: 1, beginMs: 0 }
   const PLAIN_PUT: Call = { ...AGREED_PUT, isPlain: true }
 
-  function isExcused(coveredUpTo: number, call: Call = PLAIN_PUT): boolean {
+  function isExcused(coveredUpTo: number, call: Call = PLAIN_PUT, isAcknowledged = false): boolean {
     const ledger = new Ledger()
     const record = { kind: 'write', origin: ORIGIN, upTo: VALUE.time, entries: [VALUE] } as const
     ledger.stepped({ name: 'n1' } as SimNode, { kind: 'turn' }, [{ kind: 'append', index: 0, record }], 0)
     const replica = { coverage: { versionVector: new VersionVector([[ORIGIN, coveredUpTo]]) } }
     const missedWrites = new MissedWrites({ ledger } as Scene)
-    missedWrites.written({ host: { replica } } as SimNode, liveEntry(KEY, 20, 'n2/1/0/aaaaaaaaaa', Buffer.from('w')), [
-      call,
-    ])
+    const agreed = liveEntry(KEY, 20, 'n2/1/0/aaaaaaaaaa', Buffer.from('w'))
+    missedWrites.written({ host: { replica } } as SimNode, agreed, [call])
+    if (isAcknowledged) missedWrites.acknowledged(agreed)
     return missedWrites.lateWritesOf(KEY).some(({ fits }) => fits('v'))
   }
 
@@ -133,6 +133,10 @@ describe('an agreed write that arrives after a read has returned a plain one', (
 
   it('is checked if the missed write lacks the flag, but its call was agreed', () => {
     expect(isExcused(VALUE.time - 1, AGREED_PUT)).toBe(false)
+  })
+
+  it('is checked if it was acknowledged', () => {
+    expect(isExcused(VALUE.time - 1, PLAIN_PUT, true)).toBe(false)
   })
 
   it('is checked if its coordinator had seen that write', () => {

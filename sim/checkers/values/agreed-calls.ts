@@ -139,6 +139,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (open === undefined) return
     this.#open.delete(idOf(node, op))
     if (!this.#keys.isFollowed(open.key)) return
+    if (entry !== undefined && open.call.change !== undefined) this.#missedWrites.acknowledged(entry)
     open.call.end = {
       at: ++this.#events,
       atMs: this.scene.world.nowMs,
@@ -176,6 +177,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     const writeBacks = this.#writeBacks
     const isExcused =
       entry.kind === 'tombstone' && (writeBacks.mayMissCollectedDelete(node) || writeBacks.mayMissRenewal(node, entry))
+    if (isExcused) writeBacks.readDeleted(entry)
     if (this.isExempt('writeBackAfterInterruption', isExcused)) return
     const what = entry.kind === 'live' ? `"${textOf(entry)}"` : 'a tombstone'
     throw this.broken(`a read at ${node.name} writes ${what} to ${key}, on which no agreed write was attempted`)

@@ -13,7 +13,7 @@ import { type Call, textOf } from './agreed-history.ts'
 
 export class MissedWrites {
   readonly #scene: Scene
-  readonly #byKey = new Map<string, RegisterCall[]>()
+  readonly #byKey = new Map<string, Map<Entry, RegisterCall>>()
   /** By key: the entries that coordinators have written, including write-backs. */
   readonly #agreed = new Map<string, Entry[]>()
 
@@ -35,12 +35,19 @@ export class MissedWrites {
     )
     const words = `"${textOf(entry)}" arrives late`
     const fits = (value: string): boolean => texts.includes(value)
-    this.#byKey.getOrInsert(entry.key, []).push({ words, begin: 0, end: undefined, fits, writes: textOf(entry) })
+    const late: RegisterCall = { words, begin: 0, end: undefined, fits, writes: textOf(entry) }
+    this.#byKey.getOrInsert(entry.key, new Map()).set(entry, late)
+  }
+
+  /** A quorum has an acknowledged write, so it cannot arrive late. */
+  acknowledged(entry: Entry): void {
+    const late = this.#byKey.get(entry.key)
+    for (const written of late?.keys() ?? []) if (isSameWrite(written, entry)) late?.delete(written)
   }
 
   /** Calls that may replace a plain write with an agreed one that had missed it. */
   lateWritesOf(key: string): readonly RegisterCall[] {
-    return this.#byKey.get(key) ?? []
+    return [...(this.#byKey.get(key)?.values() ?? [])]
   }
 
   #isPlain(entry: Entry, calls: readonly Call[]): boolean {

@@ -31,7 +31,7 @@ interface Asking {
   readonly begin: number | undefined
   /** The rule `waited`: a call that arrives later may have to see a write that these answers do not include. */
   readonly calls: readonly Call[]
-  /** The rule `reading`: whether the range is one in which no value can be renewed. */
+  /** The rule `reading`: whether the range is one in which no value can be written. */
   readonly isForReads: boolean
   readonly sinceMs: number
   readonly answers: Map<string, Grant | Denial>
@@ -82,8 +82,8 @@ export class Coordinator {
   #fastReads = 0
   /** Attempts since the last result that have timed out. */
   #timeouts = 0
-  /** Whether an attempt since the last result had to write back an expiring value. */
-  #mayRenew = false
+  /** Whether an attempt since the last result had to write back a value. */
+  #mayWriteValue = false
 
   constructor(key: string, ports: AgreementPorts) {
     this.key = key
@@ -145,7 +145,7 @@ export class Coordinator {
     const begin = needsRange ? node.state.clock.now(now.wallMs) : undefined
     const attempt = this.#ports.nextAttempt()
     const calls = [...this.calls.waiting]
-    const isForReads = needsRange && !this.calls.needsRange && !this.#mayRenew
+    const isForReads = needsRange && !this.calls.needsRange && !this.#mayWriteValue
     this.#phase = { kind: 'asking', attempt, begin, calls, isForReads, sinceMs: now.monoMs, answers: new Map() }
     this.dueMs = now.monoMs + RANGE_MS
     this.#sendToVoters(requestOf(this.key, this.#phase))
@@ -285,7 +285,7 @@ export class Coordinator {
     // An attempt without a range gets here too, although the next one may need no write-back.
     const needsWritersRange = isValue && phase.isForReads
     if (needsWritersRange) {
-      this.#mayRenew = true
+      this.#mayWriteValue = true
       this.#retry(phase, now)
     } else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
   }
@@ -334,7 +334,7 @@ export class Coordinator {
     this.calls.commit()
     this.#fastReads = 0
     this.#timeouts = 0
-    this.#mayRenew = false
+    this.#mayWriteValue = false
     this.#pause(0)
   }
 
