@@ -225,6 +225,56 @@ const RUNS: Readonly<Record<string, PastRun>> = {
       { kind: 'change', atMs: 22_000, client: 'c2', how: 'remove', key: 'e0', element: 'fb', number: 0 },
     ],
   },
+  'I46: a node dates its run by a replaced Date that is corrected before the node listens': {
+    seed: 800048,
+    nodes: 3,
+    clients: 1,
+    fsync: 'never',
+    lengthMs: 6252,
+    steps: [
+      { kind: 'skew', atMs: 1, forMs: 1, node: 'n3', offMs: 6156, isBelieved: true },
+      {
+        kind: 'hold',
+        atMs: 2,
+        forMs: 4173,
+        links: [
+          ['n3', 'n2'],
+          ['n3', 'n1'],
+        ],
+      },
+      {
+        kind: 'crash',
+        atMs: 6232,
+        node: 'n3',
+        forMs: 1,
+        again: { downMs: 3108, upMs: 421 },
+        bootClock: { offMs: 14_053, forMs: 7.6 },
+        isSilent: false,
+      },
+    ],
+  },
+  'I32: a read writes back the unsettled tombstone of an earlier read': {
+    needs: 'writeBackAfterInterruption',
+    seed: 800026,
+    nodes: 3,
+    clients: 1,
+    lengthMs: 11_000,
+    delayMs: { near: [0.2, 0.2], far: [25, 25], regions: [['n3'], ['n1', 'c1', 'n2']] },
+    steps: [
+      { kind: 'agreedCall', atMs: 2000, forMs: 0, node: 'n3', how: 'read', key: 0, value: 954371098368 },
+      { kind: 'put', atMs: 2001, client: 'c1', key: 'agreed/2', value: 'plain 1076130576384', ttlMs: 528 },
+      {
+        kind: 'rollingRestart',
+        atMs: 3001,
+        order: ['n1', 'n3', 'n2'],
+        everyMs: 2900,
+        downMs: 1599,
+        isOrderly: true,
+        forMs: 9982,
+      },
+      { kind: 'agreedCall', atMs: 6327, forMs: 0, node: 'n1', how: 'read', key: 2, value: 544747312384 },
+    ],
+  },
 }
 
 it.each(Object.entries(RUNS))('%s', (_, { needs, ...plan }) => {
