@@ -90,7 +90,7 @@ describe('a node without data', () => {
     const a = start('a', ALL)
     await wait(2_000)
     expect([a, b].map(serves)).toEqual([true, true])
-    expect(b.host.founders).toEqual(a.host.founders)
+    expect(b.host.founders).toEqual([a.host.replica.origin])
   })
 
   it('no longer counts seeds whose links have fallen silent', async () => {
@@ -287,6 +287,23 @@ describe('two clusters', () => {
     const a = start('a', ALL)
     await wait(10_000)
     expect([has(a, 'late'), has(c, 'early')]).toEqual([true, true])
+  })
+
+  it('stay apart if two of their nodes have met as new nodes, because of seeds that were corrected since', async () => {
+    const { start, stop, wait, write } = world()
+    const [live, staging] = [
+      ['p1', 'p2', 'p3', 'p4', 'p5'],
+      ['s1', 's2'],
+    ]
+    const [p1, astray] = [start('p1', live), start('s1', live)]
+    await wait(3_000)
+    await stop(astray)
+    const [s1] = staging.map((name) => start(name, staging)) as [Started]
+    await wait(8_000)
+    await write(s1, 'test')
+    for (const name of live.slice(1)) start(name, live)
+    await wait(15_000)
+    expect([serves(p1), has(p1, 'test')]).toEqual([true, false])
   })
 
   it('merge if a shop has started alone, even after its restart', async () => {

@@ -36,7 +36,6 @@ export class WriteBacks {
   readonly #interrupted: RequestedRange[] = []
   /** Node → the time up to which it must assume an open range for every key, after a restart or in a new seat, HLC. */
   readonly #assumedUpTo = new Map<string, number>()
-  readonly #tombstonesOfReads: Entry[] = []
   /** The latest end of any requested range, HLC. */
   #latestEnd = 0
   /** The highest collection floor that did not have to wait for a settled time, HLC. */
@@ -89,22 +88,15 @@ export class WriteBacks {
     return this.mayHaveDoubts && (isFloorAhead || mayHaveStalled)
   }
 
-  /**
-   * Whether the tombstone replaces a value whose expiry is not settled, and which a forgotten write may have renewed.
-   * Until such a tombstone is settled itself, a forgotten write may also have missed it, and have seen that renewal.
-   */
+  /** Whether the tombstone replaces a value whose expiry is not settled, and which a forgotten write may have renewed. */
   mayMissRenewal({ host }: SimNode, tombstone: Entry): boolean {
     const { ledger, wasAnyClockFarAhead } = this.#scene
     const isKnown = (entry: Entry): boolean =>
       compareWrites(entry, tombstone) < 0 && host?.replica.coverage.versionVector.covers(entry) === true
     const replaced = ledger.writesOf(tombstone.key).filter(isKnown).sort(compareWrites).at(-1)
-    if (replaced === undefined) return false
-    const settledTime = host?.replica.state.settled.time ?? 0
-    const isOfRead = this.#tombstonesOfReads.some((earlier) => isSameWrite(earlier, replaced))
-    if (isOfRead) return replaced.time > settledTime && this.#mayBeMissed(replaced.time)
-    if (replaced.expiresAt === undefined) return false
+    if (replaced?.expiresAt === undefined) return false
     const endedAt = collectableFrom(replaced)
-    if (endedAt > tombstone.time || endedAt <= settledTime) return false
+    if (endedAt > tombstone.time || endedAt <= (host?.replica.state.settled.time ?? 0)) return false
     const { time } = valueVersionOf(replaced)
     const wasWriteInterrupted = this.#interrupted.some(({ end, isForReads }) => end > time && !isForReads)
     return wasWriteInterrupted || wasAnyClockFarAhead || this.#isAssumedAfter(time)
@@ -124,16 +116,6 @@ export class WriteBacks {
     const finding = `${what} under a new version, although no range of that key was interrupted since it was written`
     if (open.length === 0) throw new Violation(checker, finding)
     counted.add(checker, 'I32 versions', finding)
-  }
-
-  /** Called with each tombstone that a read was allowed to write. */
-  readDeleted(tombstone: Entry): void {
-    this.#tombstonesOfReads.push(tombstone)
-  }
-
-  /** Whether a range that ends after this time was interrupted or forgotten. */
-  #mayBeMissed(time: number): boolean {
-    return this.#interrupted.some(({ end }) => end > time) || this.#isAssumedAfter(time)
   }
 
   #isAssumedAfter(time: number): boolean {

@@ -31,9 +31,9 @@ export class ClusterIdentity {
     return record.kind === 'founders' && this.#add(record.runs)
   }
 
-  /** Founds a new cluster with these runs. */
-  found(runs: readonly OriginId[]): void {
-    this.#learn(runs)
+  /** Founds a new cluster with this run. */
+  found(origin: OriginId): void {
+    this.#learn([origin])
   }
 
   /**

@@ -59,7 +59,7 @@ export class MergeConsent {
     // A test server is empty at first too, so only a node that is looking for its cluster accepts an empty one.
     const isLooking = run.isJoining || this.#parts.place.isRestored
     if (stranger.isBlank && isLooking) return true
-    return this.#isRestartedMember(stranger) || this.#isReplacedFleet(stranger)
+    return this.#hasMetBeforeFounding(stranger) || this.#isRestartedMember(stranger) || this.#isReplacedFleet(stranger)
   }
 
   /** Whether this node's cluster has begun alone, and has never found a member at this seed. */
@@ -70,12 +70,22 @@ export class MergeConsent {
     return !this.#parts.reachedSeeds.has(seed)
   }
 
+  /**
+   * Whether the stranger, or a founder of its cluster, is a run that this node knows. The two have then met as new nodes.
+   * Founding is not agreed, so a node that was counted towards one majority can miss the news, and be part of another.
+   */
+  #hasMetBeforeFounding({ heartbeat, founders }: Stranger): boolean {
+    const { members } = this.#context.membership
+    const isKnown = (run: OriginId): boolean => members.get(nameOf(run))?.heartbeat.origin === run
+    return isKnown(heartbeat.origin) || founders.some(isKnown)
+  }
+
   /** Whether the stranger is a member that has lost its data. Another cluster may use the same node names. */
   #isRestartedMember({ heartbeat: { origin }, founders, isVolatile }: Stranger): boolean {
     const knownRun = this.#knownRunOf(nameOf(origin), isVolatile)
     if (knownRun === undefined) return false
     // This very process has found its disk empty, so no clock is needed.
-    if (founders.includes(origin)) return true
+    if (founders.join() === origin) return true
     const lastSeen = Math.max(birthOf(knownRun), this.#context.state.coverage.versionVector.get(knownRun))
     return founders.every((founder) => birthOf(founder) > lastSeen)
   }

@@ -210,7 +210,7 @@ export class Startup {
     const { run, state, membership, salvagedEntries } = this.#context
     if (this.founders !== undefined || salvagedEntries.isPending) return
     if (state.coverage.latestWrites.size > 0) this.clusterIdentity.derive(state.coverage)
-    else if (membership.members.size === 0) this.clusterIdentity.found([run.origin])
+    else if (membership.members.size === 0) this.clusterIdentity.found(run.origin)
   }
 
   linked(peer: string, nowMs: number): void {
@@ -309,11 +309,8 @@ export class Startup {
   }
 
   #foundCluster(): void {
-    const { run, membership } = this.#context
     this.#enter({ kind: 'catchingUp' })
-    // The rule `cofounders`. The others may never hear of this founding, and begin a cluster themselves.
-    const cofounders = [...membership.members.values()].map(({ heartbeat }) => heartbeat.origin)
-    if (this.clusterIdentity.founders.length === 0) this.clusterIdentity.found([run.origin, ...cofounders])
+    if (this.clusterIdentity.founders.length === 0) this.clusterIdentity.found(this.#context.run.origin)
     this.#parts.antiEntropy.stopJoining()
   }
 
