@@ -5,9 +5,10 @@
  * its predecessor.
  */
 
-import { type Entry, isSameWrite, type WrittenEntry } from '../../../src/core/model/entry.ts'
+import { type Entry, isExpired, isSameWrite, tombstone, type WrittenEntry } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs, unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
+import type { Ask } from '../../../src/core/protocol/agreement-message.ts'
 import type { ElectionChange } from '../../../src/core/protocol/election-message.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { AgreeInput, Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -90,7 +91,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
       if (isLinearizable(history.registerCalls('trueTime'), statesMax)) continue
       const byFastestClock = history.registerCalls('fastestClock')
       if (this.isExempt('agreedExpiryByFastestClock', isLinearizable(byFastestClock, statesMax))) continue
-      const lateWrites = this.#writeBacks.mayHaveDoubts ? this.#missedWrites.lateWritesOf(key) : []
+      const lateWrites = this.#writeBacks.mayHaveForgotten ? this.#missedWrites.lateWritesOf(key) : []
       const fitsWithLateWrites = lateWrites.length > 0 && isLinearizable([...byFastestClock, ...lateWrites], statesMax)
       if (this.isExempt('forgottenWriteOverPlainWrite', fitsWithLateWrites)) continue
       throw this.broken(`the calls of ${key} fit no order:\n  ${byFastestClock.map(({ words }) => words).join('\n  ')}`)
@@ -102,8 +103,10 @@ export class AgreedCalls extends SceneChecker implements Checker {
     else if (effect.kind === 'refuse' && !effect.maybeApplied)
       this.#end(node, effect.op, effect.code === 'ERR_VERSION_CHANGED' ? 'changed' : 'failed')
     else if (effect.kind === 'send' && effect.message.body.kind === 'agreement') {
-      for (const message of effect.message.body.messages)
+      for (const message of effect.message.body.messages) {
+        if (message.kind === 'ask') this.#asked(node, message)
         for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
+      }
     } else if (effect.kind === 'append') this.#observeRecord(node, effect.record)
   }
 
@@ -173,14 +176,26 @@ export class AgreedCalls extends SceneChecker implements Checker {
   /** A read destroys no plain write. Any new value or tombstone would replace those that its node has not seen. */
   #checkSparing(node: SimNode, entry: Entry): void {
     const { key } = entry
+    if (entry.kind === 'tombstone') this.#noteDeleteOfRead(node, entry)
     if (this.#written.has(key)) return
-    const writeBacks = this.#writeBacks
-    const isExcused =
-      entry.kind === 'tombstone' && (writeBacks.mayMissCollectedDelete(node) || writeBacks.mayMissRenewal(node, entry))
-    if (isExcused) writeBacks.readDeleted(entry)
-    if (this.isExempt('writeBackAfterInterruption', isExcused)) return
     const what = entry.kind === 'live' ? `"${textOf(entry)}"` : 'a tombstone'
     throw this.broken(`a read at ${node.name} writes ${what} to ${key}, on which no agreed write was attempted`)
+  }
+
+  /** Where a read must delete a key, that is an agreed write like any other, even if it is interrupted. */
+  #noteDeleteOfRead(node: SimNode, entry: Entry): void {
+    if (this.#written.has(entry.key)) return
+    const writeBacks = this.#writeBacks
+    const isNeeded = writeBacks.mayMissCollectedDelete(node) || writeBacks.mayMissRenewal(node, entry)
+    if (this.isExempt('writeBackAfterInterruption', isNeeded)) this.#written.add(entry.key)
+  }
+
+  #asked(node: SimNode, { key, begin, isForReads }: Ask): void {
+    const replica = node.host?.replica
+    if (replica === undefined || begin === undefined || isForReads === true) return
+    const held = replica.state.store.heldWithoutValue(key)
+    const showsValue = held?.kind === 'live' && !isExpired(held, unixMsFromHlc(begin))
+    if (!showsValue) this.#noteDeleteOfRead(node, tombstone(key, begin, replica.origin))
   }
 
   /** Each call of a plan writes a unique value once, so every further version of it is a write-back. */

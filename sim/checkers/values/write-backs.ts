@@ -74,10 +74,9 @@ export class WriteBacks {
     this.#unsettledFloor = Math.max(this.#unsettledFloor, time)
   }
 
-  /** Whether a voter has restarted or moved, or a range was interrupted. */
-  get mayHaveDoubts(): boolean {
-    const isAssumed = [...this.#scene.ledger.voters].some((voter) => this.#assumedUpTo.has(voter))
-    return isAssumed || this.#interrupted.length > 0
+  /** Whether a voter has restarted or moved. */
+  get mayHaveForgotten(): boolean {
+    return [...this.#scene.ledger.voters].some((voter) => this.#assumedUpTo.has(voter))
   }
 
   /** Whether a node has had a reason to collect garbage that is newer than the settled time of this coordinator. */
@@ -85,7 +84,8 @@ export class WriteBacks {
     const { machines, wasAnyClockFarAhead } = this.#scene
     const isFloorAhead = this.#unsettledFloor > (host?.replica.state.settled.time ?? 0)
     const mayHaveStalled = wasAnyClockFarAhead || machines.some(hasForgottenMember)
-    return this.mayHaveDoubts && (isFloorAhead || mayHaveStalled)
+    const mayHaveMissedWrite = this.mayHaveForgotten || this.#interrupted.some(({ isForReads }) => !isForReads)
+    return mayHaveMissedWrite && (isFloorAhead || mayHaveStalled)
   }
 
   /** Whether the tombstone replaces a value whose expiry is not settled, and which a forgotten write may have renewed. */

@@ -226,8 +226,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'end',
     text: 'A forgotten renewal revives a value that a read has found expired, if its first write was plain.',
     file: 'src/core/agreement/doubts.ts',
-    find: '!mayBeRenewed && ',
-    replace: '',
+    find: '!hasExpired && !mayBeAgreed(held)',
+    replace: '!mayBeAgreed(held)',
   },
   {
     ...READS,
@@ -235,8 +235,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'reading',
     text: 'After a failed read without a range, the next attempt asks as a writer, so its interruption causes write-backs.',
     file: 'src/core/agreement/coordinator.ts',
-    find: 'isValue && phase.isForReads',
-    replace: 'isValue && (phase.isForReads || phase.begin === undefined)',
+    find: 'if (phase.isForReads)',
+    replace: 'if (phase.isForReads || phase.begin === undefined)',
   },
   {
     ...READS,

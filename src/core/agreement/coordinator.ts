@@ -31,7 +31,7 @@ interface Asking {
   readonly begin: number | undefined
   /** The rule `waited`: a call that arrives later may have to see a write that these answers do not include. */
   readonly calls: readonly Call[]
-  /** The rule `reading`: whether the range is one in which no value can be written. */
+  /** The rule `reading`: whether the range is one in which nothing but a removal can be written. */
   readonly isForReads: boolean
   readonly sinceMs: number
   readonly answers: Map<string, Grant | Denial>
@@ -82,8 +82,8 @@ export class Coordinator {
   #fastReads = 0
   /** Attempts since the last result that have timed out. */
   #timeouts = 0
-  /** Whether an attempt since the last result had to write back a value. */
-  #mayWriteValue = false
+  /** Whether an attempt since the last result had to write the entry back. */
+  #mayWriteBack = false
 
   constructor(key: string, ports: AgreementPorts) {
     this.key = key
@@ -145,7 +145,7 @@ export class Coordinator {
     const begin = needsRange ? node.state.clock.now(now.wallMs) : undefined
     const attempt = this.#ports.nextAttempt()
     const calls = [...this.calls.waiting]
-    const isForReads = needsRange && !this.calls.needsRange && !this.#mayWriteValue
+    const isForReads = needsRange && !this.calls.needsRange && !this.#mayWriteBack
     this.#phase = { kind: 'asking', attempt, begin, calls, isForReads, sinceMs: now.monoMs, answers: new Map() }
     this.dueMs = now.monoMs + RANGE_MS
     this.#sendToVoters(requestOf(this.key, this.#phase))
@@ -277,15 +277,14 @@ export class Coordinator {
     // The rule `kept`: no late write can replace the entry, so it keeps its version.
     if (fitsRange && isClosed) this.#confirm(phase, now, agreeing)
     else if (fitsRange && this.#mayCloseLater(held, tally, closed, now)) this.#replicateAndRetry(phase, held, now)
-    else this.#writeBack(phase, held?.kind === 'live' && !hasExpired, now)
+    else this.#writeBack(phase, now)
   }
 
-  /** The rule `reading`: a late write-back of a value would undo its removal or delete, just as a late put does. */
-  #writeBack(phase: Asking, isValue: boolean, now: Now): void {
+  /** The rule `reading`: a late write-back can contradict a later result, just as a late put or delete does. */
+  #writeBack(phase: Asking, now: Now): void {
     // An attempt without a range gets here too, although the next one may need no write-back.
-    const needsWritersRange = isValue && phase.isForReads
-    if (needsWritersRange) {
-      this.#mayWriteValue = true
+    if (phase.isForReads) {
+      this.#mayWriteBack = true
       this.#retry(phase, now)
     } else this.#confirmOrRetry(phase, this.calls.rewrite(endOf(phase), now), now)
   }
@@ -334,7 +333,7 @@ export class Coordinator {
     this.calls.commit()
     this.#fastReads = 0
     this.#timeouts = 0
-    this.#mayWriteValue = false
+    this.#mayWriteBack = false
     this.#pause(0)
   }
 

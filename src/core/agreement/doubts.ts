@@ -28,14 +28,17 @@ export function settledTimeOf(ownTime: number, grants: readonly Grant[], clock: 
 /** The rule `doubt`. */
 export function mayBeContradicted(own: OwnView, grants: readonly Grant[]): boolean {
   const { held, hasExpired, settledTime } = own
+  // The rule `reading`: a range for reads holds at most a removal, which can only contradict a value.
+  const mayHoldWrite = grants.some(({ doubts }) => doubts?.hasForgottenWrite === true)
+  const showsValue = held?.kind === 'live' && !hasExpired
+  if (!mayHoldWrite && !showsValue) return false
   const writtenAt = held === undefined ? 0 : valueVersionOf(held).time
   // The rule `absent`: a node without an entry may have collected an agreed delete.
   const floors = [own, ...grants].filter((party) => party.held === undefined).map(({ floor }) => floor)
   if (floors.some((floor) => floor > Math.max(settledTime, writtenAt))) return true
   if (held === undefined) return false
   // The rule `end`: a late renewal has seen the value, even a plain one, but not its expiry.
-  const mayBeRenewed = hasExpired && grants.some(({ doubts }) => doubts?.hasForgottenWrite === true)
-  if (!mayBeRenewed && !mayBeAgreed(held)) return false
+  if (!hasExpired && !mayBeAgreed(held)) return false
   const changedAt = hasExpired ? collectableFrom(held) : writtenAt
   return changedAt > settledTime
 }

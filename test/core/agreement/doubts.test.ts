@@ -43,7 +43,21 @@ describe('a forgotten write', () => {
       [emptyVoter(SETTLED + 1)],
     ],
   ])('can contradict %s: %s', (_, expected, held, floor, grants) => {
-    expect(mayBeContradicted({ held, hasExpired: false, floor, settledTime: SETTLED }, grants)).toBe(expected)
+    const restarted = { ...emptyVoter(0), doubts: { isOnlyDoubt: true, hasForgottenWrite: true, settledTime: 0 } }
+    const own = { held, hasExpired: false, floor, settledTime: SETTLED }
+    expect(mayBeContradicted(own, [...grants, restarted])).toBe(expected)
+  })
+})
+
+describe('the late removal of an interrupted read', () => {
+  it.each<[string, boolean, Entry | undefined]>([
+    ['a recent agreed value', true, withAgreedFlag(value(SETTLED + 1), true)],
+    ['a recent agreed delete', false, withAgreedFlag(tombstone('k', SETTLED + 1, ORIGIN), true)],
+    ['an absence after an early collection', false, undefined],
+  ])('can contradict %s: %s', (_, expected, held) => {
+    const grant = { ...emptyVoter(0), doubts: { isOnlyDoubt: true, hasForgottenWrite: false, settledTime: 0 } }
+    const own = { held, hasExpired: false, floor: SETTLED + 1, settledTime: SETTLED }
+    expect(mayBeContradicted(own, [grant])).toBe(expected)
   })
 })
 

@@ -133,6 +133,21 @@ describe('an agreed read after an interrupted one', () => {
 })
 
 describe('an agreed read after an interrupted write', () => {
+  it('asks as a writer for the range in which it writes back a tombstone', () => {
+    const [a, b, c] = voters()
+    a.write('k')
+    deliverAll(a, b, c)
+    passTime(10, a, b, c)
+    c.agree('k', create('new'))
+    deliverSent(c, a, b)
+    isolate(c, a, b)
+    const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
+    expect(readAgreed(a, b)).toBe('')
+    const [, , , isForReads] = asks.mock.lastCall ?? []
+    asks.mockRestore()
+    expect(isForReads).toBe(false)
+  })
+
   it.each([600_000, undefined])(
     'asks as a writer for the range in which it writes back a value with the ttl %s',
     (ttlMs) => {
