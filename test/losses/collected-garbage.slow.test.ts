@@ -5,6 +5,7 @@ import { until } from '../support/nodes.ts'
 import { itTries, MINUTE_MS, type Trial } from './trial.ts'
 
 const LIFETIME_MS = 10 * MINUTE_MS
+const HOLD_MS = 72 * 60 * MINUTE_MS
 
 /** While b is cut off, it creates one key and overwrites another. Then a deletes both. */
 async function writeAndDelete(trial: Trial, afterMs = 0): Promise<void> {
@@ -56,6 +57,8 @@ itTries("a forgotten member's element outlives its large set, unless the others 
     trial.skip(2 * LIFETIME_MS)
   }
   await forgetting.on('a').admin.forget('b')
+  // The hold that counters keep for b takes memory too, until it lapses.
+  forgetting.skip(HOLD_MS)
   const { usedBytes } = (await waiting.status('a')).memory ?? expect.unreachable()
   await until('a removes the set and its marker', async () => {
     const { memory, tombstones } = await forgetting.status('a')

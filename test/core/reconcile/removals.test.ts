@@ -1,6 +1,7 @@
 /** A forgotten node returns after one batch has replaced all of its keys by others, and the tombstones are gone. */
 
 import { describe, expect, it } from 'vitest'
+import { isHiddenKey } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { cluster, runAlone } from '../clusters.ts'
 import { checkpointOf, heldKeysOf, keysOf, put, restarted } from '../memory/short-memory.ts'
@@ -17,7 +18,7 @@ function returning(more: readonly Change[] = []) {
   a.command({ kind: 'forget', name: 'b' })
   a.writeAll([...OLD.map((key) => ({ kind: 'delete', key }) as const), ...NEW.map((key) => put(key, 1))])
   runAlone(5, a)
-  expect(heldKeysOf(a)).toEqual(NEW)
+  expect(heldKeysOf(a).filter((key) => !isHiddenKey(key))).toEqual(NEW)
   a.sent = []
   const b = restarted(away, away.records, a.wallMs - away.wallMs)
   linkAll(a, b)

@@ -20,6 +20,7 @@ const UNHELD = {
   isHeld: false,
   early: undefined,
   missed: collectionUpTo(0),
+  isAwaited: () => false,
   aloneSince: () => Number.POSITIVE_INFINITY,
 }
 

@@ -8,6 +8,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { linkAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { passDays } from './absence.ts'
 
 const replica = { endedShardsMax: 0, valueVisitMs: 1_000 }
 const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: '', by })
@@ -29,6 +30,8 @@ function totalAfter(intervals: number, deleter?: string) {
   run(1, ...nodes)
   isolate(x, a, b)
   a.command({ kind: 'forget', name: 'x' })
+  // The hold lapses, so that the cleanup begins.
+  passDays(3.1, ...nodes)
   x.change(add(100))
   run(intervals, ...nodes)
   linkAll(...nodes)
@@ -57,6 +60,7 @@ it('removes all shards of a deleted counter whose deleting run has ended, withou
   isolate(x, a, b)
   expect(a.value('hits').element('').shards).toHaveLength(1)
   a.command({ kind: 'forget', name: 'x' })
+  passDays(3.1, a, b)
   const takeEvents = ({ replica, shown }: ReplicaBench) => replica.values.events.ofStep(shown.splice(0), () => true)
   for (const node of [a, b]) takeEvents(node)
   for (let intervals = 0; intervals < 40; intervals++) {

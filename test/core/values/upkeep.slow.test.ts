@@ -112,7 +112,7 @@ describe('the upkeep of merged values', () => {
     expect([a, b].map((node) => counterAt(node).total)).toEqual([18, 18])
   })
 
-  it('resumes when an operator confirms that a forgotten member is gone', () => {
+  it('resumes after three days if an operator confirms that a forgotten member is gone', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { forgetAfterMs: 20_000 } })
     c.change(ADD)
     runHeartbeats(3, a, b, c)
@@ -124,8 +124,11 @@ describe('the upkeep of merged values', () => {
     const op = a.command({ kind: 'forget', name: 'c' })
     runHeartbeats(3, a, b)
     expect(a.done).toContain(op)
-    expect(holdsAt(b)).toBe(0)
+    expect(holdsAt(b)).toBe(1)
     a.command({ kind: 'forget', name: 'c' })
     expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_NO_SUCH_MEMBER'])
+    for (const node of [a, b]) node.wallMs += 3 * 86_400_000
+    runHeartbeats(10, a, b)
+    expect(holdsAt(b)).toBe(0)
   })
 })

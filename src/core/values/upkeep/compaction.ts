@@ -23,7 +23,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const earlyFloor = isThere ? 0 : (horizon.early?.floor ?? 0)
   if (horizon.isHeld && earlyFloor === 0) return
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
-  const ended = shards.filter(horizon.hasEnded)
+  const ended = shards.filter((one) => horizon.hasEnded(one) && (earlyFloor > 0 || !horizon.isAwaited(one)))
   const context = latest?.shard.context
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (latest !== undefined && context !== undefined && isStable(context, stable)) {
@@ -34,7 +34,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
     // The rule `last`: like a marker, a reset stays until every member has the removals of what it has cancelled.
     const isDue = isLastShard(counter) && horizon.aloneSince(latest) + STAMP_SLACK <= stable
     // A run under a hold may return with its reset, which would then win over the compactions of a new count.
-    const mayReturn = latest.run !== value.run && !horizon.hasEnded(latest)
+    const mayReturn = latest.run !== value.run && !ended.includes(latest)
     if (isDue && !mayReturn) removeShard(value, latest)
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))

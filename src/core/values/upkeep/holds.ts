@@ -3,14 +3,15 @@
  * unreachable member, it writes a replicated *hold*. No node compacts until that member returns, or an operator
  * confirms that it is gone permanently.
  *
- * The rule `lapse`: the hold of a member without a disk expires, and meanwhile allows the compaction of runs that had
- * ended before the member fell silent. So compaction lags, but does not stop, in a fleet whose pods keep dying.
+ * The rule `lapse`: the hold of a member without a disk expires, and so does that of a member that an operator has
+ * forgotten. Meanwhile it allows the compaction of runs that had ended before the member fell silent. So compaction lags,
+ * but does not stop, in a fleet whose pods keep dying.
  */
 
 import type { Member } from '../../membership/member-table.ts'
 import type { ComputedChange } from '../../model/entry-change.ts'
 import { elementKeyOf } from '../../model/hidden-key.ts'
-import { unixMsFromHlc } from '../../model/hybrid-clock.ts'
+import { hlcFromUnixMs, unixMsFromHlc } from '../../model/hybrid-clock.ts'
 import { parseJson } from '../../model/json-text.ts'
 import { lettersOf, nameOf, type OriginId } from '../../model/origin.ts'
 import type { ReplicaState } from '../../state/replica-state.ts'
@@ -22,7 +23,7 @@ import type { RunShard } from '../shard-list.ts'
 export const HOLDS_KEY = ''
 const HOLDS = elementKeyOf(HOLDS_KEY, 's')
 const NO_BYTES = new Uint8Array(0)
-/** How long a member without a disk may be cut off without harm to counters, whatever `forgetAfterMs` is. */
+/** How long a member with an expiring hold may be cut off without harm to counters, whatever `forgetAfterMs` is. */
 const LAPSE_MS = 72 * 60 * 60 * 1_000
 /** The holds that wait for the first merged value. A cluster without such values forgets the oldest. */
 const UNWRITTEN_MAX = 4_096
@@ -30,16 +31,30 @@ const UNWRITTEN_MAX = 4_096
 /** Whether the holds allow the compaction of a shard whose run has ended. */
 export type MayCompact = (shard: RunShard) => boolean
 
-/** The value of an expiring hold, as JSON: the runs of all members at the HLC `time`, when its member last agreed. */
-type KnownRuns = readonly [time: number, letters: readonly string[]]
+/** A member has seen the additions before the HLC `time`, except those of these runs, which it took for running. */
+interface View {
+  readonly time: number
+  readonly letters: readonly string[]
+}
+
+/** Stored as the JSON array `[time, letters, isConfirmed]`. Releases up to 0.9.0 omit the last field, or all. */
+interface Hold extends View {
+  /** Whether an operator has forgotten the member. */
+  readonly isConfirmed: boolean
+  /** When the hold ends if it `expires`, in Unix ms. */
+  readonly lapsesAt: number
+  readonly expires: boolean
+}
 
 export class Holds {
   readonly #state: ReplicaState
   readonly #families: Families
   /** For each member that has a hold and has returned, the HLC at which this node noticed its return. */
   #returned: ReadonlyMap<string, number> = new Map()
-  /** Name → the hold of an unreachable member that this node has forgotten, until it is written. */
-  readonly #unwritten = new Map<string, ComputedChange>()
+  /** Name → the hold of a member that this node has forgotten, until it is written. */
+  readonly #unwritten = new Map<string, Hold>()
+  /** What the holds with these timestamps allow. A fleet can have thousands, too many to decode at every tick. */
+  #allowed: { readonly timestamps: string; readonly mayCompact: MayCompact } | undefined
 
   constructor(state: ReplicaState, families: Families) {
     this.#state = state
@@ -48,17 +63,13 @@ export class Holds {
 
   /** Which shards may be compacted; `undefined` if a hold suspends compaction altogether. */
   compactable(): MayCompact | undefined {
-    if (this.#unwritten.size > 0) return undefined
     const { records } = this.#state.store
-    let first: number | undefined
-    for (const row of this.#rows()) {
-      if (!Number.isFinite(records.expiryAt(row))) return undefined
-      if (first === undefined || records.expiryAt(row) < records.expiryAt(first)) first = row
-    }
-    if (first === undefined) return () => true
-    // A run that had ended before the first of these members fell silent had also ended before the others did.
-    const [time, letters] = readKnownRuns(records.entryAt(first).value ?? NO_BYTES)
-    return ({ run, shard }) => shard.since < time && !letters.includes(run)
+    const rows = this.#rows()
+    if (this.#unwritten.size > 0 || rows.some((row) => !Number.isFinite(records.expiryAt(row)))) return undefined
+    const timestamps = rows.map((row) => records.headAt(row).time).join()
+    if (this.#allowed?.timestamps !== timestamps)
+      this.#allowed = { timestamps, mayCompact: seenInAll(rows.map((row) => this.#holdAt(row))) }
+    return this.#allowed.mayCompact
   }
 
   /** The names whose holds never expire, sorted. Those with a run in `runs` have returned, which ends a hold too. */
@@ -72,23 +83,25 @@ export class Holds {
   }
 
   /** Records that this node has forgotten a member because it was unreachable. */
-  forgot({ name, knownRuns, knownRunsTime }: Member, isVolatile: boolean, silenceMs: number): void {
-    const key = HOLDS + name
+  forgot(member: Member, isVolatile: boolean, silenceMs: number): void {
     if (isVolatile && silenceMs >= LAPSE_MS) return
-    const known: KnownRuns = [knownRunsTime, knownRuns.map(lettersOf)]
-    const expiresAt = unixMsFromHlc(this.#state.clock.last) + Math.ceil(LAPSE_MS - silenceMs)
-    const content = isVolatile ? { value: keyBytesOf(JSON.stringify(known)), expiresAt } : { value: NO_BYTES }
-    this.#unwritten.set(name, { kind: 'putUntil', key, ...content })
-    const [oldest = ''] = this.#unwritten.keys()
-    if (this.#unwritten.size > UNWRITTEN_MAX) this.#unwritten.delete(oldest)
+    this.#add(member.name, { ...this.#newHold(member.heartbeat.origin, member, silenceMs), expires: isVolatile })
+  }
+
+  /** Whether the member was forgotten automatically, and no operator has confirmed that yet. */
+  awaitsOperator(name: string): boolean {
+    return this.#holdOf(name)?.isConfirmed === false
   }
 
   /**
-   * Returns the change that removes a member's hold, if any. Called when an operator confirms that it will not return.
+   * Records that an operator has forgotten a member, and returns the changes to write. The operator may be mistaken, so
+   * the member keeps an expiring hold. `member` is missing if it was already forgotten, and `run` if it is not missed either.
    */
-  release(name: string): readonly ComputedChange[] {
-    this.#unwritten.delete(name)
-    return this.#names().includes(name) ? [{ kind: 'removeVersion', key: HOLDS + name }] : []
+  confirm(name: string, run: OriginId | undefined, member: Member | undefined, silenceMs: number): ComputedChange[] {
+    const former = member === undefined ? this.#holdOf(name) : undefined
+    const hold = former ?? (run === undefined ? undefined : this.#newHold(run, member, silenceMs))
+    if (hold !== undefined) this.#add(name, { ...hold, isConfirmed: true, expires: true })
+    return this.#families.hasEverHeld ? this.#takeUnwritten() : []
   }
 
   /**
@@ -99,9 +112,56 @@ export class Holds {
     const back = this.#names().filter((name) => present.has(name))
     this.#returned = new Map(back.map((name) => [name, this.#returned.get(name) ?? this.#state.clock.last]))
     const done = [...this.#returned].filter(([, at]) => at <= stable)
-    const added = [...this.#unwritten.values()]
+    const removals = done.map(([name]): ComputedChange => ({ kind: 'removeVersion', key: HOLDS + name }))
+    return [...removals, ...this.#takeUnwritten()]
+  }
+
+  #newHold(run: OriginId, member: Member | undefined, silenceMs: number): Hold {
+    const silentSinceMs = this.#nowMs - Math.floor(silenceMs)
+    // A node that has started since has never shared a view with the member. If that allowed nothing, a fleet in which the
+    // new pods forget the old ones would never compact.
+    const assumed: View = { time: hlcFromUnixMs(silentSinceMs - LAPSE_MS), letters: [lettersOf(run)] }
+    const hasSharedView = member !== undefined && member.knownRunsTime > 0
+    const view = hasSharedView ? { time: member.knownRunsTime, letters: member.knownRuns.map(lettersOf) } : assumed
+    return { ...view, isConfirmed: false, lapsesAt: silentSinceMs + LAPSE_MS, expires: true }
+  }
+
+  #add(name: string, hold: Hold): void {
+    this.#unwritten.set(name, hold)
+    const [oldest = ''] = this.#unwritten.keys()
+    if (this.#unwritten.size > UNWRITTEN_MAX) this.#unwritten.delete(oldest)
+  }
+
+  #takeUnwritten(): ComputedChange[] {
+    const changes = Array.from(this.#unwritten, ([name, hold]): ComputedChange => {
+      const { time, letters, isConfirmed, lapsesAt, expires } = hold
+      const key = HOLDS + name
+      if (expires && lapsesAt <= this.#nowMs) return { kind: 'removeVersion', key }
+      const value = keyBytesOf(JSON.stringify([time, letters, isConfirmed]))
+      return { kind: 'putUntil', key, value, expiresAt: expires ? lapsesAt : undefined }
+    })
     this.#unwritten.clear()
-    return [...done.map(([name]): ComputedChange => ({ kind: 'removeVersion', key: HOLDS + name })), ...added]
+    return changes
+  }
+
+  get #nowMs(): number {
+    return unixMsFromHlc(this.#state.clock.last)
+  }
+
+  #holdOf(name: string): Hold | undefined {
+    const row = this.#state.store.rowOf(HOLDS + name)
+    return this.#unwritten.get(name) ?? (this.#rows().includes(row) ? this.#holdAt(row) : undefined)
+  }
+
+  /** Malformed bytes allow no compaction. */
+  #holdAt(row: number): Hold {
+    const { value = NO_BYTES, time: writtenAt, expiresAt } = this.#state.store.records.entryAt(row)
+    const json = parseJson(readKey(value, 0, value.length))
+    const [time, letters, isConfirmed] = Array.isArray(json) ? json : []
+    const view: View = typeof time === 'number' && Array.isArray(letters) ? { time, letters } : { time: 0, letters: [] }
+    // The member fell silent before its hold was written.
+    const lapsesAt = expiresAt ?? unixMsFromHlc(writtenAt) + LAPSE_MS
+    return { ...view, isConfirmed: isConfirmed === true, lapsesAt, expires: expiresAt !== undefined }
   }
 
   #names(rows: readonly number[] = this.#rows()): readonly string[] {
@@ -116,9 +176,8 @@ export class Holds {
   }
 }
 
-/** Malformed bytes allow no compaction. */
-function readKnownRuns(bytes: Uint8Array): KnownRuns {
-  const json = parseJson(readKey(bytes, 0, bytes.length))
-  const isValid = Array.isArray(json) && typeof json[0] === 'number' && Array.isArray(json[1])
-  return isValid ? [json[0], json[1]] : [0, []]
+function seenInAll(views: readonly View[]): MayCompact {
+  const time = views.reduce((earliest, view) => Math.min(earliest, view.time), Number.POSITIVE_INFINITY)
+  const running = new Set(views.flatMap(({ letters }) => letters))
+  return ({ run, shard }) => Math.max(shard.since, shard.at) < time && !running.has(run)
 }
