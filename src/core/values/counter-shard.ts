@@ -3,7 +3,8 @@
  * never overwrite each other. It may also carry a reset context, which records how much of each run's count was reset.
  *
  * A shard is stored as JSON: `[since, at, count, context]`, omitting a missing context. A context is
- * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …], askedAt]`.
+ * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …], askedAt, follows, followsRun]`.
+ * Releases up to 0.9.0 ignore the last two fields.
  *
  * A count with more digits than a double is a JSON number with a capital E, such as `12345678960000015E-8`. Releases up
  * to 0.9.0 read it as the nearest double.
@@ -42,7 +43,14 @@ export interface ResetContext {
   /** For each run, the point up to which its count was reset or is included in `sum`. */
   readonly seen: ReadonlyMap<string, Position>
   /** Set by a put that keeps the expiry: the HLC at which that expiry was requested. */
-  readonly askedAt?: number
+  readonly askedAt?: number | undefined
+  /**
+   * The rule `late`: the `compactedAt` of the latest sum that a reset has seen, or of the sum that a compaction extends; 0
+   * if there is none. Missing in the contexts of releases up to 0.9.0.
+   */
+  readonly follows?: number | undefined
+  /** Only in a compaction that extends a sum: the run that has written that sum. */
+  readonly followsRun?: string | undefined
 }
 
 /** A point in the count of a run. */
@@ -123,24 +131,40 @@ type PackedContext = [
   isThere: boolean,
   seen: [run: string, at: number, count: PackedCount, isGone: boolean, resetAt?: number, resetCount?: PackedCount][],
   askedAt?: number,
+  follows?: number,
+  followsRun?: string,
 ]
 
-function packContext({ time, run, compactedAt, sum, isThere, seen, askedAt }: ResetContext): unknown[] {
+function packContext(context: ResetContext): unknown[] {
+  const { time, run, compactedAt, sum, isThere, seen, askedAt, follows, followsRun } = context
   const positions = [...seen].map(([of, position]) => {
     const { at, isGone, reset } = position
     const fields = [of, at, packCount(position), isGone]
     return reset === undefined ? fields : [...fields, reset.at, packCount(reset)]
   })
   const packed = [time, run, compactedAt, sum, isThere, positions]
-  if (askedAt !== undefined) packed.push(askedAt)
+  // An `askedAt` of 0 means the same as none, in every release.
+  if (askedAt !== undefined || follows !== undefined) packed.push(askedAt ?? 0)
+  if (follows !== undefined) packed.push(follows)
+  if (followsRun !== undefined) packed.push(followsRun)
   return packed
 }
 
-function readContext([time, run, compactedAt, sum, isThere, seen, askedAt]: PackedContext): ResetContext {
+function readContext(packed: PackedContext): ResetContext {
+  const [time, run, compactedAt, sum, isThere, seen, askedAt, follows, followsRun] = packed
   const positions = seen.map(([of, at, count, isGone, resetAt, resetCount = 0]) => {
     const reset = resetAt === undefined ? undefined : readDot(resetAt, resetCount)
     return [of, positionAt(readDot(at, count), isGone, reset)] as const
   })
-  const context = { time, run, compactedAt, sum, isThere, seen: new Map(positions) }
-  return askedAt === undefined ? context : { ...context, askedAt }
+  return {
+    time,
+    run,
+    compactedAt,
+    sum,
+    isThere,
+    seen: new Map(positions),
+    askedAt: askedAt || undefined,
+    follows,
+    followsRun,
+  }
 }

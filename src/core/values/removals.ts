@@ -1,7 +1,8 @@
 /** Removes elements and resets counts. Each of these writes cancels what its node has seen, and nothing else. */
 
-import { type Counter, type ElementEntries, readCounter, resetOf } from './counter.ts'
-import { type Dot, type Position, positionAt } from './counter-shard.ts'
+import { type Counter, type ElementEntries, latestSumOf, readCounter, resetOf } from './counter.ts'
+import { type Dot, type Position, positionAt, type ResetContext } from './counter-shard.ts'
+import { sumSeenBy } from './late-resets.ts'
 import type { RunShard } from './shard-list.ts'
 import type { Transaction } from './transaction.ts'
 
@@ -45,23 +46,43 @@ export function resetCounts(value: Transaction, element: string, entries: Elemen
   return counter.isThere
 }
 
-/** The rule `reset`: writes a context that cancels the count of each run up to the given point. */
-export function resetUpTo(
+type RunDots = readonly (readonly [run: string, dot: Dot])[]
+
+/** The rule `reset`: writes a context that cancels the sum, and the count of each run up to the given point. */
+export function resetUpTo(value: Transaction, element: string, counter: Counter, dots: RunDots): void {
+  const former = value.ownShard(element, counter).shard.context
+  const positions = resetPositions(dots, former)
+  // A reset must win over the resets that it has seen, even if the clock was set back.
+  const time = Math.max(value.now, ((counter.late ?? counter.latest?.shard.context)?.time ?? 0) + 1)
+  const follows = Math.max(latestSumOf(counter), sumSeenBy(former))
+  const context = { time, run: value.run, compactedAt: 0, sum: 0, isThere: false, follows, seen: positions }
+  value.putShard(element, counter, { context })
+}
+
+/** The rule `late`: writes a copy of a compaction that also cancels the count of each run up to the given point. */
+export function resetBesideSum(
   value: Transaction,
   element: string,
   counter: Counter,
-  dots: readonly (readonly [run: string, dot: Dot])[],
+  compaction: ResetContext,
+  dots: RunDots,
 ): void {
+  const seen = new Map(compaction.seen)
+  for (const [run, reset] of resetPositions(dots, value.ownShard(element, counter).shard.context)) {
+    const position = seen.get(run) ?? reset
+    seen.set(run, positionAt(position, position.isGone, reset))
+  }
+  const compactedAt = Math.max(value.now, compaction.compactedAt + 1)
+  value.putShard(element, counter, { context: { ...compaction, compactedAt, seen } })
+}
+
+/** The rule `carry`: a new context overwrites the `former` one of its run, which a marker may hide. */
+function resetPositions(dots: RunDots, former: ResetContext | undefined): ReadonlyMap<string, Position> {
   const positions = new Map<string, Position>()
-  // The rule `carry`: the new context overwrites this run's previous one, which `counter` omits if a marker hides it.
-  const former = value.ownShard(element, counter).shard.context
   const carried = (former && resetOf(former))?.seen ?? []
   for (const [run, dot] of [...dots, ...carried])
     if ((positions.get(run)?.at ?? -1) < dot.at) positions.set(run, positionAt(dot))
-  // A reset must win over the resets that it has seen, even if the clock was set back.
-  const time = Math.max(value.now, (counter.latest?.shard.context?.time ?? 0) + 1)
-  const context = { time, run: value.run, compactedAt: 0, sum: 0, isThere: false, seen: positions }
-  value.putShard(element, counter, { context })
+  return positions
 }
 
 /** Whether a shard has neither additions nor a reset context. */

@@ -7,6 +7,7 @@ import type { LiveEntry } from '../model/entry.ts'
 import { runOf } from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { type CounterShard, type Dot, decodeShard, type ResetContext } from './counter-shard.ts'
+import { isLateContext, sumSeenBy } from './late-resets.ts'
 import { countSince } from './sums.ts'
 
 export interface RunShard {
@@ -21,11 +22,19 @@ export interface DecodedShards {
   readonly seen: ReadonlyMap<string, Dot>
   /** For each run, the furthest point up to which any reset has cancelled its count. */
   readonly resets: ReadonlyMap<string, Dot>
-  /** The shard with the latest context. */
+  /** The shard with the context that applies: the latest one, unless that is late. */
   readonly latest: RunShard | undefined
+  /** The rule `late`: the latest context, if it must not cancel a sum. The upkeep then writes one that outranks it. */
+  readonly late: ResetContext | undefined
 }
 
-interface Tally extends DecodedShards {
+/** Which contexts apply. */
+interface Verdict extends Pick<DecodedShards, 'latest' | 'late'> {
+  /** Whether the latest context is concurrent with a sum. The verdict then depends on which shards exist. */
+  readonly isContested: boolean
+}
+
+interface Tally extends DecodedShards, Verdict {
   /** For each shard, what its run has added after its point in `seen`. */
   readonly rests: readonly number[]
   /** The number of shards with an addition after that point. */
@@ -99,9 +108,10 @@ function runShardOf({ key, value }: LiveEntry): RunShard {
 }
 
 function tally(shards: readonly RunShard[]): Tally {
-  const latest = latestContext(shards)
+  const { latest, late, isContested } = judgeContexts(shards)
   const { seen, resets } = latest === undefined ? NO_RESETS : readResets(shards, latest)
-  return { shards, seen, resets, latest, rests: restsOf(shards, seen), addingCount: countAdding(shards, seen) }
+  const rests = restsOf(shards, seen)
+  return { shards, seen, resets, latest, late, isContested, rests, addingCount: countAdding(shards, seen) }
 }
 
 function splicedList(former: KeptList, index: number, removedCount: number, added: readonly RunShard[]): KeptList {
@@ -109,10 +119,11 @@ function splicedList(former: KeptList, index: number, removedCount: number, adde
   const shards = former.shards.toSpliced(index, removedCount, ...added)
   const affectsOthers = [...removed, ...added].some(({ shard }) => shard.context !== undefined)
   if (affectsOthers || former.tally === undefined) return { shards }
-  const { seen, resets, latest } = former.tally
+  const { seen, resets, latest, late, isContested } = former.tally
+  if (isContested && removed.length !== added.length) return { shards }
   const rests = former.tally.rests.toSpliced(index, removedCount, ...restsOf(added, seen))
   const addingCount = former.tally.addingCount - countAdding(removed, seen) + countAdding(added, seen)
-  return { shards, tally: { shards, seen, resets, latest, rests, addingCount } }
+  return { shards, tally: { shards, seen, resets, latest, late, isContested, rests, addingCount } }
 }
 
 function restsOf(shards: readonly RunShard[], seen: Tally['seen']): readonly number[] {
@@ -148,6 +159,31 @@ export function restOf({ shard }: RunShard, seen: Dot | undefined): number {
   if (seen === undefined || seen.at < since) return count
   // The rule `lost`: the reset may have seen additions that were later lost with a disk.
   return seen.at >= at ? 0 : countSince(seen, shard)
+}
+
+/** The rules `yield` and `late`: the latest context applies, unless it would cancel a sum that it has not seen. */
+function judgeContexts(shards: readonly RunShard[]): Verdict {
+  const latest = latestContext(shards)
+  const context = latest?.shard.context
+  const summing = context && latestSum(shards)
+  const sum = summing?.shard.context
+  if (context === undefined || sum === undefined || sumSeenBy(context) >= sum.compactedAt)
+    return { latest, late: undefined, isContested: false }
+  const hasShard = (run: string): boolean => shardOfRun(shards, run) !== undefined
+  if (!isLateContext(context, sum, hasShard)) return { latest, late: undefined, isContested: true }
+  const cancelsSum = ({ shard: { context: other } }: RunShard): boolean =>
+    other !== undefined && compareContexts(sum, other) < 0 && !isLateContext(other, sum, hasShard)
+  return { latest: shards.some(cancelsSum) ? latest : summing, late: context, isContested: true }
+}
+
+/** The shard with the sum that was compacted last. */
+function latestSum(shards: readonly RunShard[]): RunShard | undefined {
+  let latest: RunShard | undefined
+  for (const one of shards) {
+    const { context } = one.shard
+    if (context?.isThere === true && context.compactedAt >= sumSeenBy(latest?.shard.context)) latest = one
+  }
+  return latest
 }
 
 function latestContext(shards: readonly RunShard[]): RunShard | undefined {

@@ -4,7 +4,7 @@
  * Concurrent compactions agree, because they include only counts that every member has.
  */
 
-import { type Counter, readCounter } from '../counter.ts'
+import { type Counter, latestSumOf, readCounter } from '../counter.ts'
 import { type Dot, type Position, positionAt, type ResetContext } from '../counter-shard.ts'
 import { type RunShard, restOf } from '../shard-list.ts'
 import { elementSum } from '../sums.ts'
@@ -17,7 +17,7 @@ import { type Horizon, STAMP_SLACK } from './horizon.ts'
  */
 export function compact(value: Transaction, element: string, horizon: Horizon, endedMax: number): void {
   const counter = readCounter(value.element(element))
-  const { shards, latest, isThere } = counter
+  const { shards, latest, late, isThere } = counter
   // The rule `backlog`: only a deleted counter stops waiting for members. If both sides of a partition compacted a live
   // counter, one of the sums would be lost.
   const earlyFloor = isThere ? 0 : (horizon.early?.floor ?? 0)
@@ -26,7 +26,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const ended = shards.filter((one) => horizon.hasEnded(one) && (earlyFloor > 0 || !horizon.isAwaited(one)))
   const context = latest?.shard.context
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
-  if (latest !== undefined && context !== undefined && isStable(context, stable)) {
+  if (latest !== undefined && context !== undefined && late === undefined && isStable(context, stable)) {
     const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
     const needless = [...ended, ...own].filter((one) => isNeedless(one, counter))
     for (const one of needless) removeShard(value, one)
@@ -37,7 +37,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
     const mayReturn = latest.run !== value.run && !ended.includes(latest)
     if (isDue && !mayReturn) removeShard(value, latest)
   }
-  const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
+  const mustJoin = late !== undefined || (!isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter)))
   if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
@@ -46,8 +46,8 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
 
 /** Whether `compact` may have work now or later, assuming that the counter and the current runs stay the same. */
 export function mayCompact(counter: Counter, currentRuns: ReadonlySet<string>, endedMax: number): boolean {
-  const { shards, latest, isThere } = counter
-  if (!isThere && latest !== undefined) return true
+  const { shards, latest, late, isThere } = counter
+  if (late !== undefined || (!isThere && latest !== undefined)) return true
   const ended = shards.filter(({ run }) => !currentRuns.has(run))
   if (latest !== undefined && ended.some((one) => isNeedless(one, counter))) return true
   return ended.filter((one) => !isContained(one, counter)).length > endedMax
@@ -85,11 +85,8 @@ function isStable({ time, compactedAt }: ResetContext, stable: number): boolean 
 }
 
 /** A context that contains the counts of all ended runs. */
-function compactedContext(
-  { shards, seen, resets, latest }: Counter,
-  ended: readonly RunShard[],
-  now: number,
-): ResetContext {
+function compactedContext(counter: Counter, ended: readonly RunShard[], now: number): ResetContext {
+  const { shards, seen, resets, latest, late } = counter
   const former = latest?.shard.context
   const terms = [former?.sum ?? 0]
   let isThere = former?.isThere ?? false
@@ -112,5 +109,9 @@ function compactedContext(
   }
   const sum = elementSum(shards[0]?.key ?? '', terms)
   // The rule `yield`: a compaction keeps the time of the reset that it builds on, so any later reset wins over it.
-  return { time: former?.time ?? 0, run: former?.run ?? '', compactedAt: now, sum, isThere, seen: positions }
+  const { time = 0, run = '' } = late ?? former ?? {}
+  const context = { time, run, compactedAt: now, sum, isThere, seen: positions }
+  if (former?.isThere === true) return { ...context, follows: former.compactedAt, followsRun: latest?.run }
+  // Without a sum, the context acts as a reset.
+  return { ...context, follows: isThere ? 0 : latestSumOf(counter) }
 }
