@@ -31,6 +31,15 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'cut-before-known-time',
+    checker: 'I15',
+    text: 'A collection spares keys for a cut that is older than the history in the latest checkpoint.',
+    rule: 'known',
+    file: 'src/core/state/known-time.ts',
+    find: 'Math.max(cut, this.time)',
+    replace: 'cut',
+  },
+  {
     id: 'checkpoint-inside-merge',
     checker: 'I7',
     text: 'A checkpoint begins while the store merges a commit.',

@@ -32,16 +32,17 @@ export class CheckpointEntries implements CheckpointCopies {
   state: 'reading' | 'complete' | 'overtaken' | 'closed' = 'reading'
   readonly #store: Store
   readonly #memory: MemoryGuard
-  readonly #knownToAllUpTo: number
+  /** HLC. Only a key with a newer value needs its history. */
+  readonly #historyAfter: number
   /** In the order of reading. Staged entries are first, since only their copies can end the checkpoint. */
   readonly #tables: Table[]
   /** Since the latest `SLICE_END`. */
   #skippedRows = 0
 
-  constructor(store: Store, memory: MemoryGuard, exchanges: readonly UnfinishedExchange[]) {
+  constructor(store: Store, memory: MemoryGuard, exchanges: readonly UnfinishedExchange[], historyAfter: number) {
     this.#store = store
     this.#memory = memory
-    this.#knownToAllUpTo = memory.backlog.knownToAllUpTo
+    this.#historyAfter = historyAfter
     const held: Table = { snapshot: store.takeTableSnapshot(), recordOf: (entries) => ({ kind: 'held', entries }) }
     this.#tables = [...exchanges.flatMap((exchange) => this.#tablesOf(exchange)), held]
     memory.checkpoints.add(this)
@@ -142,7 +143,7 @@ export class CheckpointEntries implements CheckpointCopies {
    */
   #withHistory({ entry, heldSince }: HeldEntry): readonly Entry[] {
     const { time, origin } = valueVersionOf(entry)
-    const needsHistory = time > this.#knownToAllUpTo && heldSince < time
+    const needsHistory = time > this.#historyAfter && heldSince < time
     return needsHistory ? [tombstone(entry.key, heldSince, origin), entry] : [entry]
   }
 }
