@@ -1,6 +1,6 @@
 /**
- * The reference model of the rule `together`. It knows only the calls of clients, and nothing about entries, types or
- * sizes. It applies to nodes that have exchanged these calls before any of the requested times has passed.
+ * The reference model of the rules `together`, `overdue` and `anew`. It knows only the calls of clients, and nothing about
+ * entries, types or sizes.
  */
 
 export interface ExpiryCall {
@@ -22,7 +22,8 @@ export function isRequest({ role }: ExpiryCall): boolean {
 }
 
 /**
- * The call whose expiry the whole value must have: the latest request, whatever changes are concurrent or follow it.
+ * The call whose expiry the whole value must have if the nodes exchange these calls before any requested time has passed:
+ * the latest request, whatever changes are concurrent or follow it.
  * Returns `undefined` if there is none, or if it may belong to a value that was ended or replaced without its knowledge.
  */
 export function decidingRequest<Call extends ExpiryCall>(
@@ -42,4 +43,20 @@ export function decidingRequest<Call extends ExpiryCall>(
     return call.role === 'end' || replaces || (call.role === 'put' && latest.role === 'touch')
   }
   return calls.some(endsItsValue) ? undefined : latest
+}
+
+/**
+ * The calls that survive the expiry of `request` in the value that it was about: they were concurrent with it, and their
+ * node had not seen the value begin again after that expiry. `isAfterExpiry` tells whether a call was made after it.
+ */
+export function survivorsOf<Call extends ExpiryCall>(
+  request: Call,
+  calls: readonly Call[],
+  hasSeen: (call: Call, other: Call) => boolean,
+  isAfterExpiry: (call: Call) => boolean,
+): readonly Call[] {
+  const beginnings = calls.filter((call) => call.begins && isAfterExpiry(call))
+  const isConcurrent = (call: Call): boolean => call !== request && !hasSeen(call, request) && !hasSeen(request, call)
+  const isAnew = (call: Call): boolean => beginnings.some((first) => first === call || hasSeen(call, first))
+  return calls.filter((call) => isConcurrent(call) && !isAnew(call))
 }

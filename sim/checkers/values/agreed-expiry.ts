@@ -1,11 +1,15 @@
 /**
  * Part of I30, the rule `together`. An expiry is *agreed* if the model chooses it, and the nodes have communicated
- * before it passed. It then applies to the whole value, and the expiries that it has replaced in time have no effect.
+ * before it passed. It then applies to the whole value, and the expiries that it has replaced in time have no effect. By the rule
+ * `overdue`, a request that was not in time must still give an expiry to the increments that survive it.
  */
 
 import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
+import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
+import { ALARM } from '../../../src/core/values/markers.ts'
+import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import { CallSpread } from '../../oracle/call-spread.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
@@ -40,7 +44,7 @@ export class AgreedExpiry {
   /** Checks the latest requests again, now that the nodes have collected their records. */
   finish(): string | undefined {
     this.#checked.clear()
-    return this.#fault()
+    return this.#fault() ?? this.#lateFault()
   }
 
   /** The fastest clock when every node had received the call, Unix ms; infinite if that is unknown. */
@@ -75,6 +79,32 @@ export class AgreedExpiry {
       if (fault !== undefined) return fault
     }
     return undefined
+  }
+
+  /** The rule `overdue`: finds a small value without an expiry, although clients have only added to it since they requested one. */
+  #lateFault(): string | undefined {
+    const { valueLedger, nodes } = this.#scene
+    for (const key of valueLedger.ending) {
+      const calls = valueLedger.allOf(key)
+      const ask = decidingRequest(calls, knows)
+      if (ask === undefined || !Number.isFinite(endOf(ask)) || !this.#isOnlyAddedTo(ask, calls)) continue
+      for (const { node, replica } of serving(nodes)) {
+        const value = freshIndex(replica, key, node.readMs())
+        const isSmall = value.size <= (this.#scene.plan.smallValueEntriesMax ?? LISTED_ROWS_MAX)
+        const isImmortal = value.type !== undefined && (value.expiry.expiresAt ?? NEVER_MS) >= NEVER_MS
+        if (isSmall && isImmortal && replica.coverage.versionVector.covers(ask.version))
+          return `${key} never expires on ${node.name}, although the latest request was for ${endOf(ask)}`
+      }
+    }
+    return undefined
+  }
+
+  #isOnlyAddedTo(ask: MadeOperation, calls: readonly MadeOperation[]): boolean {
+    const unseen = calls.filter((call) => call !== ask && !knows(ask, call))
+    const hasAlarm = this.#scene.ledger.writesOf(shardPrefixOf(ask.key, EXPIRY_MARKER) + ALARM).length > 0
+    const hasMarkers = hasAlarm || calls.some(({ marker }) => marker !== undefined)
+    const isSpread = [ask, ...unseen].every((call) => this.#spread.of(call) !== undefined)
+    return !hasMarkers && isSpread && unseen.length > 0 && unseen.every(({ how, begins }) => how === 'add' && !begins)
   }
 
   #isStillAgreed(ask: MadeOperation, calls: readonly MadeOperation[]): boolean {

@@ -15,7 +15,7 @@ import { lettersOf } from '../../../src/core/model/origin.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
 import type { Scene } from '../../oracle/checker.ts'
-import { isRequest } from '../../oracle/latest-request.ts'
+import { isRequest, survivorsOf } from '../../oracle/latest-request.ts'
 import { endOf, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
 import { type AgreedExpiry, knows, setsExpiry } from './agreed-expiry.ts'
 import { ROUNDING_MS } from './marked-expiry.ts'
@@ -53,7 +53,19 @@ export class ExpiringTotals {
     const times = covered.map((ask) => [ask, agreement.agreedMs(ask, this.#calls)] as const)
     this.#agreedMs = new Map(times.filter(([, ms]) => Number.isFinite(ms)))
     const passed = this.#setters.filter((call) => endOf(call) <= view.nowMs + ROUNDING_MS)
-    this.#latestEndMs = Math.max(0, ...passed.filter((call) => !this.#wasReplacedInTime(call)).map(endOf))
+    const effective = passed.filter((call) => !this.#wasReplacedInTime(call))
+    const lateEnds = effective.flatMap((call) => this.#lateEndsOf(call)).filter((ms) => ms <= view.nowMs + ROUNDING_MS)
+    this.#latestEndMs = Math.max(0, ...effective.map(endOf), ...lateEnds)
+  }
+
+  /** The rule `overdue`: the survivors of a request end its duration after the latest change that a correcting node has. */
+  #lateEndsOf(ask: MadeOperation): readonly number[] {
+    if (!isRequest(ask) || this.#agreedMs.has(ask)) return []
+    const isAfterExpiry = ({ clockMs }: MadeOperation): boolean => clockMs > endOf(ask) + ROUNDING_MS
+    if (survivorsOf(ask, this.#calls, knows, isAfterExpiry).length === 0) return []
+    const durationMs = endOf(ask) - ask.clockMs
+    const changes = this.#calls.filter((call) => !this.#agreement.isSpreadBefore(ask, call))
+    return changes.map(({ time }) => unixMsFromHlc(time) + durationMs)
   }
 
   /** A missing element counts as 0. `outlived`: see `ValueLedger.expected`. */

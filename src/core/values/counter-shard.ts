@@ -8,8 +8,12 @@
  *
  * A count with more digits than a double is a JSON number with a capital E, such as `12345678960000015E-8`. Releases up
  * to 0.9.0 read it as the nearest double.
+ *
+ * `beganMs` is stored as a fraction of `since`: three zeros, then the milliseconds from `beganMs` to `at`. That fraction
+ * is too small for a double, so releases up to 0.9.0 read `since` unchanged.
  */
 
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { isNatural, readNaturals, writeNaturals } from '../model/json-text.ts'
 import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 import type { Count } from './sums.ts'
@@ -20,6 +24,8 @@ export interface CounterShard extends Count {
   readonly since: number
   /** HLC of the latest addition; 0 before the first. */
   readonly at: number
+  /** The rule `anew`: when the value to which this count belongs began, in Unix ms. `undefined` means at `since`. */
+  readonly beganMs?: number | undefined
   readonly context?: ResetContext | undefined
   /** A fifth field, which only releases up to 0.9.0 write: they rewrite the last shard of a deleted counter with it. */
   readonly aloneAt?: number | undefined
@@ -70,7 +76,29 @@ export function positionAt({ at, count, exact }: Dot, isGone = false, reset?: Do
   return { at, count, exact, isGone, reset }
 }
 
+const COMMA = ','.charCodeAt(0)
+const POINT = '.'.charCodeAt(0)
+const ZERO = '0'.charCodeAt(0)
+
 export function encodeShard(shard: CounterShard): Uint8Array {
+  const bytes = encodeFields(shard)
+  if (shard.beganMs === undefined) return bytes
+  const ageMs = Math.max(0, unixMsFromHlc(shard.at) - shard.beganMs)
+  const comma = bytes.indexOf(COMMA)
+  return spliced(bytes, comma, comma, `.000${ageMs}`)
+}
+
+/** A copy in which ASCII text replaces the bytes from `from` to `to`. */
+function spliced(bytes: Uint8Array, from: number, to: number, text: string): Uint8Array {
+  const copy = new Uint8Array(bytes.length - (to - from) + text.length)
+  let length = 0
+  for (let at = 0; at < from; at++) copy[length++] = bytes[at] ?? 0
+  for (let at = 0; at < text.length; at++) copy[length++] = text.charCodeAt(at)
+  for (let at = to; at < bytes.length; at++) copy[length++] = bytes[at] ?? 0
+  return copy
+}
+
+function encodeFields(shard: CounterShard): Uint8Array {
   const { since, at, count, exact, context } = shard
   const dot = [since, at, count]
   const isBare = exact === undefined && context === undefined
@@ -82,17 +110,27 @@ export function encodeShard(shard: CounterShard): Uint8Array {
 
 /** Malformed bytes decode as an empty shard, so that they cannot crash a node. */
 export function decodeShard(bytes: Uint8Array): CounterShard {
+  const comma = bytes.indexOf(COMMA)
+  const point = comma < 0 ? -1 : bytes.lastIndexOf(POINT, comma)
+  if (point < 0) return decodeFields(bytes, undefined)
+  let ageMs = 0
+  for (let at = point + 1; at < comma; at++) ageMs = 10 * ageMs + (bytes[at] ?? ZERO) - ZERO
+  return decodeFields(spliced(bytes, point, comma, ''), ageMs)
+}
+
+function decodeFields(bytes: Uint8Array, ageMs: number | undefined): CounterShard {
   try {
     const [since, at, packed, context, aloneAt] = (readNaturals(bytes) ?? parseShard(bytes)) as Packed
     const { count, exact } = readDot(at, packed)
-    return { since, at, count, exact, context: context && readContext(context), aloneAt }
+    const beganMs = ageMs === undefined ? undefined : unixMsFromHlc(at) - ageMs
+    return { since, at, count, exact, beganMs, context: context && readContext(context), aloneAt }
   } catch {
     return { since: 0, at: 0, count: 0 }
   }
 }
 
 /** The maximum size of a shard with only three numbers. Only contexts and markers contain quotes. */
-const BARE_COUNT_BYTES_MAX = 64
+const BARE_COUNT_BYTES_MAX = 80
 const QUOTE = '"'.charCodeAt(0)
 
 /** Whether these bytes are a shard with a count and nothing else. */

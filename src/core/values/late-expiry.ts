@@ -1,0 +1,46 @@
+/**
+ * The rules `overdue` and `anew`. If a partition keeps a request from a node until its expiry has passed, the increments of
+ * that node survive without an expiry. They get the requested duration, so that a rate limit cannot block its user forever.
+ */
+
+import { type Entry, isMemo, isRemoval } from '../model/entry.ts'
+import { requestKeyOf } from '../model/hidden-key.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import { beganMsOf, readCounter, writtenAt } from './counter.ts'
+import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from './expiry-order.ts'
+import { requestIn } from './expiry-request.ts'
+import type { Writer } from './transaction.ts'
+import type { Value } from './value.ts'
+
+/** The expiry that a value must get from a request whose time has passed, in Unix ms; `undefined` if it needs none. */
+export function lateExpiryOf(value: Value, { node, now }: Writer): number | undefined {
+  if (!value.hasShards || value.markers.entries.length > 0 || node.isLarge(value.size)) return undefined
+  const plain = node.borrowStored(value.key)
+  const request = winningExpiry(requestOfMemo(node.borrowStored(requestKeyOf(value.key))), requestOfPlain(plain))
+  const { askedAt, expiresAt = NEVER_MS } = request
+  if (expiresAt > unixMsFromHlc(now) || value.type === undefined) return undefined
+  const { expiry } = value
+  if (expiry.askedAt > askedAt || (expiry.expiresAt ?? NEVER_MS) < NEVER_MS) return undefined
+  const elements = [...new Set(['', ...value.elements()])].map((element) => value.element(element))
+  if (!elements.some((entries) => readCounter(entries).shards.some(({ shard }) => shard.at > 0))) return undefined
+  // The rule `anew`. A node that knew only a plain value has deleted it without cancelling the memo.
+  const isDeletedSince = plain?.kind === 'tombstone' && plain.time > askedAt
+  const endedMs = isDeletedSince ? Math.min(expiresAt, unixMsFromHlc(plain.time)) : expiresAt
+  if (Math.max(...elements.map(beganMsOf)) >= endedMs) return undefined
+  const durationMs = expiresAt - unixMsFromHlc(askedAt)
+  return Math.max(expiresAt, unixMsFromHlc(Math.max(...elements.map(writtenAt))) + durationMs)
+}
+
+/** A cancelled memo counts as a request for no expiry, so that it also wins over an earlier put. */
+function requestOfMemo(entry: Entry | undefined): Expiry {
+  if (entry === undefined) return NO_EXPIRY
+  return isMemo(entry) ? requestIn(entry, 0) : { askedAt: entry.time, expiresAt: undefined }
+}
+
+/** The put or touch in a plain entry, even if it has expired. */
+function requestOfPlain(entry: Entry | undefined): Expiry {
+  if (entry?.kind !== 'live' || isRemoval(entry)) return NO_EXPIRY
+  if (entry.renews === undefined) return { askedAt: entry.time, expiresAt: entry.expiresAt }
+  const expiry = expiryOf(entry)
+  return expiry.askedAt > 0 ? expiry : NO_EXPIRY
+}
