@@ -5,7 +5,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { readCounter } from '../../../src/core/values/counter.ts'
 import { cluster, contentHash, isolate } from '../clusters.ts'
-import { deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { add, EAGER, inRuns, meet, passDays, remove, restart, totalAt } from './absence.ts'
 
 interface Story {
@@ -241,4 +241,53 @@ it('two clusters merge without losing the sum of one to a reset of the other', (
   meet(a, b, hub)
   expect([a, b, hub].flatMap(({ stops }) => stops)).toEqual([])
   expect(totalsAt([a, b, hub])).toEqual([61, 61, 61])
+})
+
+it("a member's delete cancels a sum in flight, although a run had reset its count and added nothing since", () => {
+  const [a, firstB, firstR] = cluster(['a', 'b', 'r'] as const, { replica: EAGER })
+  const counterAt = (node: ReplicaBench) => readCounter(node.value('sold').element(''))
+  firstR.change(add(5))
+  runHeartbeats(2, a, firstB, firstR)
+  a.change(remove())
+  do runHeartbeats(1, a, firstB, firstR)
+  while (counterAt(a).shards.length > 1)
+  a.change(add(1))
+  runHeartbeats(2, a, firstB, firstR)
+  firstR.change(remove())
+  firstB.change(add(1_000))
+  runHeartbeats(1, a, firstB, firstR)
+  const r = restart(firstR, a, firstB)
+  const nodes = [a, restart(firstB, a, r), r]
+  const compacts = (node: ReplicaBench): boolean => {
+    deliverAll(...nodes)
+    node.sync()
+    node.advance(1_200)
+    node.runBackgroundWork()
+    return counterAt(node).latest?.shard.context?.isThere === true
+  }
+  const author = Array.from({ length: 30 }, () => nodes)
+    .flat()
+    .find(compacts)
+  expect(author).toBeDefined()
+  nodes.find((node) => node !== author)?.change(remove())
+  runHeartbeats(60, ...nodes)
+  expect(totalsAt(nodes)).toEqual([undefined, undefined, undefined])
+})
+
+it('a full backlog does not end the hold of a member without a disk', () => {
+  const replica = { ...EAGER, backlogBytesMax: 10_000, backlogKeepMs: 4_800, forgetAfterMs: 12_000 }
+  const [a, b] = cluster(['a', 'b'] as const, { replica })
+  const x = ReplicaBench.ready('x', { wallMs: a.wallMs, replica: { ...replica, isVolatile: true, hasSeeds: true } })
+  linkAll(a, b, x)
+  runHeartbeats(6, a, b, x)
+  const keys = Array.from({ length: 100 }, (_, index) => `k${index}`)
+  for (const key of keys) x.change(add(1_000, key))
+  runHeartbeats(4, a, b, x)
+  isolate(x, a, b)
+  runHeartbeats(25, a, b)
+  for (const key of keys) a.change(remove(key))
+  runHeartbeats(75, a, b)
+  for (const key of keys) x.change(add(1, key))
+  meet(a, b, x)
+  expect(new Set(keys.map((key) => totalAt(a, key)))).toEqual(new Set([1]))
 })

@@ -23,7 +23,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const earlyFloor = isThere ? 0 : (horizon.early?.floor ?? 0)
   if (horizon.isHeld && earlyFloor === 0) return
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
-  const ended = shards.filter((one) => horizon.hasEnded(one) && (earlyFloor > 0 || !horizon.isAwaited(one)))
+  const ended = shards.filter((one) => horizon.hasEnded(one) && !horizon.isAwaited(one, earlyFloor > 0))
   const context = latest?.shard.context
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (latest !== undefined && context !== undefined && late === undefined && isStable(context, stable)) {
@@ -104,7 +104,9 @@ function compactedContext(counter: Counter, ended: readonly RunShard[], now: num
     if (endedShards.has(one)) {
       terms.push(restOf(one, position))
       isThere ||= shard.at > (position?.at ?? 0)
-      keep(run, { ...shard, at: Math.max(shard.at, shard.since) }, false)
+      // A shard without additions must not move the position, or a concurrent reset would seem to lack a count.
+      const dot = shard.at === 0 ? position : undefined
+      keep(run, dot ?? { ...shard, at: Math.max(shard.at, shard.since) }, false)
     } else if (position !== undefined) keep(run, position, false)
   }
   const sum = elementSum(shards[0]?.key ?? '', terms)

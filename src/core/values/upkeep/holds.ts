@@ -28,8 +28,8 @@ const LAPSE_MS = 72 * 60 * 60 * 1_000
 /** The holds that wait for the first merged value. A cluster without such values forgets the oldest. */
 const UNWRITTEN_MAX = 4_096
 
-/** Whether the holds allow the compaction of a shard whose run has ended. */
-export type MayCompact = (shard: RunShard) => boolean
+/** Whether the holds allow the compaction of a shard whose run has ended. `isOverdue`: the rule `backlog` applies to it. */
+export type MayCompact = (shard: RunShard, isOverdue: boolean) => boolean
 
 /** A member has seen the additions before the HLC `time`, except those of these runs, which it took for running. */
 interface View {
@@ -37,7 +37,10 @@ interface View {
   readonly letters: readonly string[]
 }
 
-/** Stored as the JSON array `[time, letters, isConfirmed]`. Releases up to 0.9.0 omit the last field, or all. */
+/**
+ * Stored as the JSON array `[0, [], time, letters, isConfirmed]`. Releases up to 0.9.0 write `[time, letters]` or nothing.
+ * They obey only the hold that expires first, so the first two fields let them compact nothing.
+ */
 interface Hold extends View {
   /** Whether an operator has forgotten the member. */
   readonly isConfirmed: boolean
@@ -68,7 +71,7 @@ export class Holds {
     if (this.#unwritten.size > 0 || rows.some((row) => !Number.isFinite(records.expiryAt(row)))) return undefined
     const timestamps = rows.map((row) => records.headAt(row).time).join()
     if (this.#allowed?.timestamps !== timestamps)
-      this.#allowed = { timestamps, mayCompact: seenInAll(rows.map((row) => this.#holdAt(row))) }
+      this.#allowed = { timestamps, mayCompact: allowedBy(rows.map((row) => this.#holdAt(row))) }
     return this.#allowed.mayCompact
   }
 
@@ -137,7 +140,7 @@ export class Holds {
       const { time, letters, isConfirmed, lapsesAt, expires } = hold
       const key = HOLDS + name
       if (expires && lapsesAt <= this.#nowMs) return { kind: 'removeVersion', key }
-      const value = keyBytesOf(JSON.stringify([time, letters, isConfirmed]))
+      const value = keyBytesOf(JSON.stringify([0, [], time, letters, isConfirmed]))
       return { kind: 'putUntil', key, value, expiresAt: expires ? lapsesAt : undefined }
     })
     this.#unwritten.clear()
@@ -157,7 +160,8 @@ export class Holds {
   #holdAt(row: number): Hold {
     const { value = NO_BYTES, time: writtenAt, expiresAt } = this.#state.store.records.entryAt(row)
     const json = parseJson(readKey(value, 0, value.length))
-    const [time, letters, isConfirmed] = Array.isArray(json) ? json : []
+    const fields: readonly unknown[] = Array.isArray(json) ? json : []
+    const [time, letters, isConfirmed] = fields.length > 2 ? fields.slice(2) : fields
     const view: View = typeof time === 'number' && Array.isArray(letters) ? { time, letters } : { time: 0, letters: [] }
     // The member fell silent before its hold was written.
     const lapsesAt = expiresAt ?? unixMsFromHlc(writtenAt) + LAPSE_MS
@@ -176,7 +180,14 @@ export class Holds {
   }
 }
 
-function seenInAll(views: readonly View[]): MayCompact {
+/** The rule `backlog` overrides only the holds of members that an operator has forgotten. */
+function allowedBy(holds: readonly Hold[]): MayCompact {
+  const all = seenInAll(holds)
+  const unconfirmed = seenInAll(holds.filter(({ isConfirmed }) => !isConfirmed))
+  return (shard, isOverdue) => (isOverdue ? unconfirmed : all)(shard)
+}
+
+function seenInAll(views: readonly View[]): (shard: RunShard) => boolean {
   const time = views.reduce((earliest, view) => Math.min(earliest, view.time), Number.POSITIVE_INFINITY)
   const running = new Set(views.flatMap(({ letters }) => letters))
   return ({ run, shard }) => Math.max(shard.since, shard.at) < time && !running.has(run)
