@@ -1,6 +1,6 @@
 /**
  * The rule `known` of `storage/README.md`. Every member had all writes up to the *known time*, so checkpoints do not
- * record when a key with an older value was first stored. Invariant: no later collection depends on that.
+ * record when a key with an older value was first stored. Invariant: the cut of no ended run depends on that.
  */
 
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
@@ -18,7 +18,7 @@ export class KnownTime {
     this.time = 0
   }
 
-  /** The cut that a collection uses instead of this one. A member of which nothing is known has the cut 0, which spares no key. */
+  /** The cut that a collection uses for an ended run. The cut 0 spares no key, and stays. */
   raised(cut: number): number {
     return cut === 0 ? 0 : Math.max(cut, this.time)
   }

@@ -233,3 +233,59 @@ describe('the beginning in a shard', () => {
     )
   })
 })
+
+describe('a permanent counter stays', () => {
+  it.each([
+    ['touch', touch()],
+    ['delete', DELETE],
+  ])('if an old request returns after the others have collected the %s that cancels it', (_, change) => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    b.change(add())
+    runHeartbeats(2, a, b, c)
+    isolate(a, b, c)
+    a.change(touch(60_000))
+    runHeartbeats(6, b, c)
+    for (const one of [change, add()]) b.change(one)
+    runHeartbeats(4, b, c)
+    b.command({ kind: 'forget', name: 'a' })
+    runHeartbeats(120, b, c)
+    const returned = restarted(a, a.records, b.wallMs - a.wallMs)
+    expect(afterHeal([returned, b, c])).not.toContain(undefined)
+  })
+
+  it('if it was made anew on a node that returns after the survivors were corrected', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    a.change(add())
+    runHeartbeats(2, a, b, c)
+    isolate(b, a, c)
+    a.change(touch(10_000))
+    runHeartbeats(10, a, c)
+    runAlone(10, b)
+    unlinkAll(a, c)
+    for (const node of [b, c]) node.change(add())
+    linkAll(a, b)
+    runHeartbeats(3, a, b)
+    runAlone(3, c)
+    expect(afterHeal([a, b, c])).not.toContain(undefined)
+  })
+
+  it('if it is concurrent with a ttl of 0, as with a delete', () => {
+    expect(afterHeal(apart([add()], [requester(touch(0)), 'window', other(add())]))).toEqual([1, 1])
+  })
+
+  it('is not rewritten because of an expired put that its earlier request outranks', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(c, a, b)
+    unlinkAll(a, b)
+    for (const change of [add(), touch()]) b.change(change)
+    runAlone(1, a, b)
+    a.change(set(60_000))
+    runAlone(55, a, b)
+    b.change(add())
+    linkAll(a, b)
+    runHeartbeats(4, a, b)
+    const { lastWrite } = a.replica.heartbeat
+    runHeartbeats(10, a, b)
+    expect(a.replica.heartbeat.lastWrite).toBe(lastWrite)
+  })
+})
