@@ -55,6 +55,8 @@ export class Device {
   disk: DeviceDisk = new DeviceDisk()
   /** Browser storage has a journal, while a data folder does not. */
   hasJournal = false
+  /** Whether the application passes `onConflict` in new tabs. */
+  hasOnConflict = true
   clockErrorMs = 0
   /** The prefixes that the tokens of new tabs allow. */
   allowed: readonly string[] = [PREFIX]
@@ -97,7 +99,12 @@ export class Device {
     }
     const onConflict = (conflict: Conflict<string>): void => this.#events.told(this, conflict)
     const onError = (error: HearsayError): void => void (isAlive && this.#events.heard(this, error))
-    const options = { name: this.name, prefix: PREFIX, onConflict, onError }
+    const options = {
+      name: this.name,
+      prefix: PREFIX,
+      onConflict: this.hasOnConflict ? onConflict : undefined,
+      onError,
+    }
     const mirror = new DeviceMirror<string>(
       this.#wrap(client, rights, () => tab),
       options,
@@ -198,7 +205,7 @@ export class Device {
       link: { value: new Proxy(link, { get: (_, name) => (name === 'token' ? token : Reflect.get(link, name)) }) },
       bytes: { value: this.#wrapBytes(parts.bytes, rights, getTab) },
     })
-    return { [CLIENT_PARTS]: wrapped, admin: client.admin, pending: 0 } as unknown as Client<string>
+    return { [CLIENT_PARTS]: wrapped, pending: 0 } as unknown as Client<string>
   }
 
   #wrapBytes(

@@ -8,6 +8,7 @@ import { HearsayError } from '../core/errors.ts'
 import { hasCommon } from '../core/lifecycle/cluster-identity.ts'
 import type { Entry } from '../core/model/entry.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
+import { madeAtOf } from '../core/model/late-write.ts'
 import type { OriginId } from '../core/model/origin.ts'
 import { baseOf, rebased } from './change.ts'
 import { ChangeSender } from './change-sender.ts'
@@ -97,7 +98,7 @@ export class ClusterLink {
   advance(): void {
     this.#session?.sender.wake()
     void this.#session?.watch.findLost()
-    if (this.#device.isKeeper()) void this.#session?.lateArrivals.ask()
+    if (this.#device.isKeeper() && this.isCurrent) void this.#session?.lateArrivals.ask()
     this.#reportLost()
     const { error } = this
     if (error !== undefined && !this.#isAdopting && (this.#device.isKeeper() || this.#device.isAwaited()))
@@ -172,10 +173,14 @@ export class ClusterLink {
    * Converts an entry into a change. `isKnown` means that it came from this cluster, so it serves as the change's base.
    */
   #sendAgain(entry: Entry, isKnown: boolean): void {
-    const { key, value, time, expiresAt } = entry
+    const { key, value, expiresAt } = entry
     const { store } = this.#device
     const behindMs = this.#device.time.behindMs ?? 0
-    const times = { behindMs, madeMs: unixMsFromHlc(time) - behindMs, expiresAt: expiresAt && expiresAt - behindMs }
+    const times = {
+      behindMs,
+      madeMs: unixMsFromHlc(madeAtOf(entry)) - behindMs,
+      expiresAt: expiresAt && expiresAt - behindMs,
+    }
     const base = isKnown ? baseOf(entry) : undefined
     if (isKnown || value !== undefined) store.put(key, { ...store.stamp(), ...times, value, base, sent: [] })
   }

@@ -15,6 +15,7 @@ import { type DeviceStorage, type EntriesRecord, type Journal, toStorageError } 
 import {
   type ClusterNote,
   conflictOf,
+  lateNoteIdOf,
   type Note,
   type NoteId,
   type StoreLine,
@@ -26,8 +27,8 @@ const UNSENT_MAX = 10_000
 const UNSENT_BYTES_MAX: number = 16 * 1024 * 1024
 /** The memory overhead of a change, in addition to its value. */
 const CHANGE_BYTES = 200
-/** Once there are this many notes, further late arrivals are not recorded or checked. */
-const LATE_NOTES_MAX = 1_000
+/** Once there are this many notes, further late arrivals are not recorded or checked. Half of them can be kept edits. */
+const LATE_NOTES_MAX = 2_000
 /** The timeout after which an unresponsive storage is considered to have failed. */
 const STALL_MS = 8_000
 const RETRY_MS = 1_000
@@ -170,8 +171,8 @@ export class DeviceStore {
   }
 
   addNote(note: Note): void {
-    if (note.kind === 'late' && this.notes.size >= LATE_NOTES_MAX) return
-    const id = note.kind === CLUSTER ? CLUSTER : this.#nextId()
+    const id = note.kind === 'conflict' ? this.#nextId() : note.kind === 'late' ? lateNoteIdOf(note.key) : CLUSTER
+    if (note.kind === 'late' && this.notes.size >= LATE_NOTES_MAX && !this.notes.has(id)) return
     this.notes.set(id, note)
     this.#noteEdits.set(id, note)
     this.#options.noted(id, note)

@@ -31,6 +31,8 @@ interface NodeEntriesOptions {
   changed(key: string): void
   /** Whether the device has an unsent change of this key. */
   hasChange(key: string): boolean
+  /** Whether a late arrival of this key has yet to be checked, which needs its tombstone. */
+  awaitsCheck?(key: string): boolean
   /** Called when `isFull` becomes true. */
   full(error: HearsayError): void
 }
@@ -197,7 +199,7 @@ export class NodeEntries {
     this.#setPosition({ scope, cursor })
     this.releaseRevived()
     for (const key of this.#deleted) {
-      if (this.#options.hasChange(key) || this.#unconfirmed.has(key)) continue
+      if (this.#options.hasChange(key) || this.#options.awaitsCheck?.(key) || this.#unconfirmed.has(key)) continue
       invariant(this.live(key) === undefined, 'a device collects only tombstones')
       this.#deleted.delete(key)
       this.#entries.delete(key)

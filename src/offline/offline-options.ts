@@ -34,7 +34,8 @@ export interface OfflineOptions<V = unknown> {
   readonly merge?: ((conflict: Conflict<V>) => V | undefined) | undefined
   /**
    * Called in one of the tabs for each conflict, with both values. If it fails, or the page closes before it has
-   * finished, it is called again at the next start.
+   * finished, it is called again at the next start. Without it, an edit that has lost to a delete stays on the device until a
+   * later start has one.
    */
   readonly onConflict?: ((conflict: Conflict<V>) => void | Promise<void>) | undefined
   /**
@@ -73,7 +74,7 @@ export interface Conflict<V = unknown> {
   readonly key: string
   /** The value of this device. It is absent if the device deleted the key. */
   readonly mine?: V
-  /** The value in the cluster. It is absent if the key was deleted, or if no node still has the overwritten value. */
+  /** The value in the cluster. It is absent if the key was deleted. */
   readonly theirs?: V
   /** Which value was kept. In the argument of `merge`, it is always `theirs`. */
   readonly kept: 'mine' | 'theirs' | 'merged'

@@ -3,12 +3,9 @@
 import { expect, it } from 'vitest'
 import { liveEntry } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
-import type { ConflictReport, ConflictSide } from '../../src/core/protocol/report.ts'
 import { ConnectedNode } from '../../src/offline/connected-node.ts'
-import { LateArrivals } from '../../src/offline/late-arrivals.ts'
 import { NodeEntries } from '../../src/offline/node-entries.ts'
 import { NodeTime } from '../../src/offline/node-time.ts'
-import type { Note, NoteId, SavedConflict } from '../../src/offline/storage/store-lines.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 const ORIGIN = 'n1/1/0/aaaaaaaaaa'
@@ -169,47 +166,4 @@ it('a device polls less often while a member is absent', async () => {
   await time.advance(60_000)
   expect(reads).toBeGreaterThan(10)
   expect(reads).toBeLessThan(30)
-})
-
-it('an overwritten later value is restored with its expiry, and one that the user had seen is not a conflict', async () => {
-  const mine = { time: hlcFromUnixMs(3_000_000_000_000), origin: ORIGIN }
-  const base = { time: mine.time - 1, origin: OTHER }
-  const side = { kind: 'live', node: 'n', size: 1, expiresAt: null } as const
-  const report = (lost: Pick<ConflictSide, 'time' | 'origin' | 'expiresAt'>): ConflictReport => ({
-    key: 'k',
-    lost: { ...side, value: btoa('1'), writtenMs: 20, ...lost },
-    kept: { ...side, ...mine, value: undefined, writtenMs: 30 },
-    gapMs: 1,
-    foundMs: 1,
-  })
-  const theirs = { time: 5, origin: OTHER }
-  const heard: unknown[] = []
-  for (const lost of [
-    { ...theirs, expiresAt: 99 },
-    { ...theirs, expiresAt: null },
-    { ...base, expiresAt: null },
-  ]) {
-    const notes = new Map<NoteId, Note>([
-      [1, { kind: 'late', key: 'k', value: bytes('2'), version: mine, base, madeMs: 10 }],
-    ])
-    let until: number | null | undefined
-    const device = {
-      clock: { monoMs: () => 0 },
-      admin: { conflicts: async () => [report(lost)] },
-      store: {
-        notes,
-        changes: new Map(),
-        addNote: ({ kept }: SavedConflict) => heard.push([kept, until]),
-        removeNote: (id: NoteId) => notes.delete(id),
-      },
-      entries: new Map([['k', mine]]),
-      time: { nowMs: 0 },
-      write: (_key: string, _value: unknown, ttl?: number) => (until = ttl ?? null),
-    }
-    await new LateArrivals({ device, freshAt: async () => {}, prefixes: [''] } as never).ask()
-  }
-  expect(heard).toEqual([
-    ['theirs', 99],
-    ['theirs', null],
-  ])
 })

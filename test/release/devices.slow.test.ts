@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Build, CURRENT, LATEST_RELEASE, releasesWith } from '../../scripts/proof/release.ts'
 import type { Conflict, OfflineMirror } from '../../src/offline/index.ts'
 import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
-import { QUIET } from '../support/nodes.ts'
+import { QUIET, until } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 const PREFIX = 'notes/'
@@ -60,6 +60,41 @@ describe.each(releasesWith('devices'))('a device store of $name', (release) => {
       expect(entries.filter(({ expiresAt }) => expiresAt !== undefined).map(({ key }) => key)).toEqual(['expiring'])
       expect(problems).toEqual([])
     })
+  })
+})
+
+describe('the age of an edit', () => {
+  const released = useRelease(LATEST_RELEASE)
+
+  it('is stored and passed on by a node of the previous release', async () => {
+    const dataDir = scratchFolder()
+    const [phone, laptop] = [scratchFolder(), scratchFolder()]
+    const first = await startNode(CURRENT, dataDir)
+    await first.put(`${PREFIX}plan`, 'first')
+    const devices = await Promise.all([phone, laptop].map((folder) => openDevice(CURRENT, first.url, folder)))
+    for (const { mirror } of devices) await mirror.sync()
+    await first.close()
+    for (const [i, { mirror, close }] of devices.entries()) {
+      await mirror.set('plan', `edit ${i}`)
+      await close()
+      // A change counts as late after a second.
+      const lateMs = Date.now() + 1_200
+      await until('the change is late', () => Date.now() > lateMs)
+    }
+    const turns = [
+      [CURRENT, phone],
+      [released(), laptop],
+    ] as const
+    let value: unknown
+    for (const [build, folder] of turns) {
+      const node = await startNode(build, dataDir)
+      const { mirror, close } = await openDevice(CURRENT, node.url, folder)
+      await mirror.sync()
+      value = await node.get(`${PREFIX}plan`)
+      await close()
+      await node.close()
+    }
+    expect(value).toBe('edit 1')
   })
 })
 

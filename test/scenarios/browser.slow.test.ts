@@ -128,6 +128,34 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
       expect(found).toEqual([[['left', 'хлеб']], 0, 0, []])
     })
 
+    it('lets the later edit win, and keeps one that loses to a delete across a page load', async () => {
+      const node = await startNode()
+      const url = JSON.stringify(node.url)
+      for (const key of ['plan', 'list']) await node.put(key, 'first')
+      await onPage(`
+        const visit = async (name, url, work) => {
+          const notes = await start(url, { name })
+          await work(notes)
+          await notes.close()
+        }
+        for (const name of ['phone', 'laptop']) await visit(name, ${url}, (notes) => notes.sync())
+        for (const name of ['phone', 'laptop']) {
+          await visit(name, undefined, (notes) =>
+            Promise.all([notes.set('plan', name), name === 'phone' ? notes.delete('list') : notes.set('list', name)]))
+          const lateMs = Date.now() + 1_200
+          await until(() => Date.now() > lateMs)
+        }
+        for (const name of ['phone', 'laptop']) await visit(name, ${url}, (notes) => notes.sync())`)
+      const kept = await onPage(`
+        const kept = []
+        const notes = await start(undefined, { name: 'laptop', onConflict: ({ key, mine }) => void kept.push([key, mine]) })
+        await until(() => kept.length > 0)
+        for (const mirror of [notes, await start(undefined, { name: 'phone' })]) await mirror.wipe()
+        return kept`)
+      expect(await node.get('plan')).toBe('laptop')
+      expect(kept).toEqual([['list', 'laptop']])
+    })
+
     it('saves everything again after the browser has removed its database, and makes room on a full disk', async () => {
       await onPage(`
         const notes = await start()

@@ -59,8 +59,8 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     scenario: 'devices',
     text: 'Once its storage has failed, a page lets its old changes win over later writes.',
     file: 'src/offline/change-sender.ts',
-    find: 'time.whenMade(change) > unixMsFromHlc(theirs.time)',
-    replace: '((store.hasFailed && !store.error) || time.whenMade(change) > unixMsFromHlc(theirs.time))',
+    find: 'time.whenMade(change) > unixMsFromHlc(madeAtOf(theirs))',
+    replace: '((store.hasFailed && !store.error) || time.whenMade(change) > unixMsFromHlc(madeAtOf(theirs)))',
     also: [
       {
         file: 'src/offline/device-store.ts',

@@ -21,6 +21,7 @@ import { completedVector, type VectorView, type VersionVector } from '../model/v
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
+import { overtakes } from '../state/overtaken-writes.ts'
 import { isRemovedBy, removalOf } from '../store/staged-removals.ts'
 import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
@@ -188,6 +189,18 @@ export class Resolution {
     // The commit replaces a value only with a greater entry. Any other loser needs an explicit removal.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
     if (!isReplaced) changes.removed.push(removalOf(own))
+    else if (own !== undefined && remote !== undefined) this.#resolveOvertaken(own, remote, resolved, changes)
+  }
+
+  /** A node repeats an overtaken write when a merge drops it, so this decides whether the two entries are merged. */
+  #resolveOvertaken(own: Entry, remote: Entry, resolved: Entry | undefined, changes: Changes): void {
+    if (resolved === own) {
+      if (overtakes(own, remote) && !this.#ownCovers(valueVersionOf(remote))) changes.staged.push(remote)
+      return
+    }
+    // The rule `staysDeleted`: the responder has either repeated this value, or seen it replaced.
+    const isObsolete = own.kind === 'live' && this.#remoteCovers(valueVersionOf(own))
+    if (isObsolete && overtakes(remote, own)) changes.removed.push(removalOf(own))
   }
 
   /** A full cache collects its evictions before its peers have them. */

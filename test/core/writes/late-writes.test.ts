@@ -1,0 +1,349 @@
+/** Of a late write and a concurrent one, the write that was made last survives. No repetition undoes a delete. */
+
+import { describe, expect, it } from 'vitest'
+import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import { isLateWrite, latePrior, madeAtOf, ordinaryPrior } from '../../../src/core/model/late-write.ts'
+import { flaggingBirth, formatOrigin } from '../../../src/core/model/origin.ts'
+import { OVERTAKEN_BYTES_MAX, OvertakenWrites } from '../../../src/core/state/overtaken-writes.ts'
+import { cluster, isolate, returningNode, runAlone } from '../clusters.ts'
+import {
+  deliverAll,
+  deliverOnce,
+  linkAll,
+  passTime,
+  ReplicaBench,
+  runHeartbeats,
+  unlinkAll,
+  WALL_MS,
+} from '../replica-bench.ts'
+
+const NOW = hlcFromUnixMs(WALL_MS)
+const CURRENT = formatOrigin({ name: 'a', run: 1, birth: flaggingBirth(NOW), random: 'aaaaaaaaaa' })
+const PREVIOUS = formatOrigin({ name: 'z', run: 1, birth: NOW, random: 'aaaaaaaaaa' })
+const TEXT = Uint8Array.of(1)
+
+/** Puts the text, or without one deletes the key. */
+function writeLate(node: ReplicaBench, madeMs: number, text?: string, key = 'k'): void {
+  const madeAt = hlcFromUnixMs(madeMs)
+  node.writeAll([
+    text === undefined ? { kind: 'delete', key, madeAt } : { kind: 'put', key, value: Buffer.from(text), madeAt },
+  ])
+}
+
+/** Isolated nodes that all have `k`, and a time after that write. */
+function apart<Names extends readonly string[]>(names: Names, options = {}) {
+  const nodes = cluster(names, options)
+  nodes[0]?.write('k', 'first')
+  runHeartbeats(3, ...nodes)
+  unlinkAll(...nodes)
+  const editMs = nodes[0]?.wallMs ?? 0
+  passTime(10, ...nodes)
+  return { nodes, editMs }
+}
+
+function meet(...nodes: readonly ReplicaBench[]): void {
+  for (const node of nodes) node.sent = []
+  linkAll(...nodes)
+  deliverAll(...nodes)
+  runHeartbeats(6, ...nodes)
+}
+
+function shown(...nodes: readonly ReplicaBench[]): (string | undefined)[] {
+  return nodes.map((node) => node.read('k'))
+}
+
+describe('the age of a write', () => {
+  const entryWith = (prior: number | undefined, origin = CURRENT): Entry => liveEntry('k', NOW, origin, TEXT, prior)
+
+  it('is exact, also within a millisecond', () => {
+    expect(madeAtOf(entryWith(latePrior(NOW, NOW - 1)))).toBe(NOW - 1)
+  })
+
+  it('is limited to 397 days', () => {
+    expect(Math.floor((NOW - madeAtOf(entryWith(latePrior(NOW, 0)))) / 4_096 / 86_400_000)).toBe(397)
+  })
+
+  it('is not inherited by a write of the previous release', () => {
+    expect(isLateWrite(entryWith(latePrior(NOW, NOW - 1), PREVIOUS))).toBe(false)
+  })
+
+  it('is not taken from a replaced entry whose clock was years behind', () => {
+    expect(isLateWrite(entryWith(ordinaryPrior(NOW, hlcFromUnixMs(Date.UTC(2021, 6)))))).toBe(false)
+  })
+
+  it('is not inherited by the next write of the same node', () => {
+    const [a] = cluster(['a'] as const)
+    writeLate(a, a.wallMs - 5_000, 'late')
+    a.write('k', 'next')
+    expect(isLateWrite(a.replica.store.held('k') as Entry)).toBe(false)
+  })
+
+  it('is below that of the entry which the write replaces on its node', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    b.write('k', 'seen')
+    runHeartbeats(1, a, b)
+    writeLate(a, WALL_MS, 'late')
+    runHeartbeats(3, a, b)
+    expect(shown(a, b)).toEqual(['late', 'late'])
+  })
+})
+
+describe('an overtaken write', () => {
+  it.each([
+    ['a put', 'newer', 'older'],
+    ['a delete', undefined, 'older'],
+    ['a put that meets a late delete', 'newer', undefined],
+  ])('is repeated: %s', (_, newer, older) => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', newer)
+    passTime(10, a, b)
+    writeLate(b, editMs, older)
+    meet(a, b)
+    expect(shown(a, b)).toEqual([newer, newer])
+  })
+
+  it('is not repeated if it was made earlier', () => {
+    const {
+      nodes: [a, b],
+    } = apart(['a', 'b'] as const)
+    a.write('k', 'older')
+    passTime(10, a, b)
+    writeLate(b, b.wallMs - 5, 'newer')
+    meet(a, b)
+    expect(shown(a, b)).toEqual(['newer', 'newer'])
+  })
+
+  it('is repeated if the late write arrives by a push', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    a.write('k', 'newer')
+    a.sent = []
+    passTime(10, a, b)
+    writeLate(b, WALL_MS, 'older')
+    deliverAll(a, b)
+    runHeartbeats(3, a, b)
+    expect(shown(a, b)).toEqual(['newer', 'newer'])
+  })
+
+  it('keeps its expiry', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', 'newer', 60_000)
+    const expiresAt = a.wallMs + 60_000
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    expect(b.replica.store.held('k')?.expiresAt).toBe(expiresAt)
+  })
+
+  it('is repeated at most once by each node', () => {
+    const { nodes, editMs } = apart(['a', 'b', 'c'] as const)
+    const [a, b] = nodes
+    a.write('k', 'newer')
+    passTime(10, ...nodes)
+    writeLate(b, editMs, 'older')
+    const before = nodes.map(({ records }) => records.length)
+    meet(...nodes)
+    const counts = nodes.map(
+      ({ records, origin }, i) =>
+        records.slice(before[i]).filter((record) => record.kind === 'write' && record.origin === origin).length,
+    )
+    expect(Math.max(...counts)).toBe(1)
+  })
+
+  it.each([
+    ['put', 'last'],
+    ['delete', undefined],
+  ])('does not undo a %s of the same millisecond', (_, last) => {
+    const {
+      nodes: [a, b, c],
+      editMs,
+    } = apart(['a', 'b', 'c'] as const)
+    linkAll(a, c)
+    a.write('k', 'newer')
+    deliverAll(a, c)
+    unlinkAll(a, c)
+    c.write('k', last)
+    passTime(10, a, b, c)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    passTime(7_200, c)
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual([last, last, last])
+  })
+
+  it('is repeated after a crash that has kept only the merge', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    const merged = a.records.findIndex((record) => record.kind === 'commit' && record.entries.some(isLateWrite))
+    const again = ReplicaBench.ready('a', { log: a.records.slice(0, merged + 1), wallMs: a.wallMs })
+    again.failDials()
+    runAlone(6, again)
+    expect(again.read('k')).toBe('newer')
+  })
+
+  it('is not invented by a checkpoint, which notes the age of a key as a tombstone', () => {
+    const {
+      nodes: [a],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    const records = [
+      {
+        kind: 'held',
+        entries: [
+          tombstone('new', hlcFromUnixMs(editMs + 5), a.origin),
+          liveEntry(
+            'new',
+            hlcFromUnixMs(editMs + 20),
+            a.origin,
+            Buffer.from('late'),
+            latePrior(hlcFromUnixMs(editMs + 20), hlcFromUnixMs(editMs)),
+          ),
+        ],
+      },
+    ] as const
+    const again = ReplicaBench.ready('a', { log: records, wallMs: a.wallMs + 100 })
+    runAlone(6, again)
+    expect(again.read('new')).toBe('late')
+  })
+
+  it('of a forgotten node is repeated', () => {
+    const [a, b, c] = returningNode()
+    c.write('k', 'newer')
+    passTime(10, a, b, c)
+    writeLate(a, a.wallMs - 20, 'older')
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual(['newer', 'newer', 'newer'])
+  })
+
+  it('is repeated by a node that reconciles with its holder', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    deliverAll(a, b)
+    // A sync begins with a pull, which is answered before both writes.
+    b.command({ kind: 'sync', peer: 'a' })
+    deliverOnce(a, b)
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, WALL_MS, 'older')
+    do {
+      for (const node of [a, b])
+        node.sent = node.sent.filter(({ message }) => !['push', 'digest'].includes(message.body.kind))
+    } while (deliverOnce(a, b))
+    expect(b.read('k')).toBe('newer')
+  })
+
+  it('has a revision in the history', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const, { replica: { historyPrefixes: ['k'] } })
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    expect(a.replica.counters.revisionsRecorded).toBe(3)
+  })
+
+  it('is not repeated while a member runs the previous release', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    const heartbeat = { ...a.replica.heartbeat, origin: PREVIOUS, address: 'ws://z' }
+    for (const node of [a, b]) node.receive(heartbeat, { kind: 'gossip', updates: [] })
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    expect(shown(a, b)).toEqual(['older', 'older'])
+  })
+})
+
+describe('a value that was deleted while its node was away', () => {
+  it('is not repeated over a late write that has created the key again', () => {
+    const [a, b, c] = returningNode()
+    writeLate(a, WALL_MS - 1_000, 'created')
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual(['created', 'created', 'created'])
+  })
+
+  it('is not repeated from the log at the next start', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    const merged = a.records.findIndex((record) => record.kind === 'commit' && record.entries.some(isLateWrite))
+    unlinkAll(a, b)
+    b.write('k')
+    runAlone(8, b)
+    b.command({ kind: 'forget', name: 'a' })
+    runAlone(8, b)
+    const again = ReplicaBench.ready('a', { log: a.records.slice(0, merged + 1), wallMs: b.wallMs })
+    meet(again, b)
+    expect(shown(again, b)).toEqual([undefined, undefined])
+  })
+
+  it('is not repeated if that write arrives by a push', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    b.write('k', 'old')
+    runHeartbeats(3, a, b, c)
+    isolate(c, a, b)
+    b.write('k')
+    runHeartbeats(4, a, b)
+    a.command({ kind: 'forget', name: 'c' })
+    runHeartbeats(5, a, b)
+    runAlone(9, c)
+    writeLate(a, WALL_MS - 1_000, 'created')
+    for (const push of a.bodies('push')) c.receive(a, push)
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual(['created', 'created', 'created'])
+  })
+})
+
+describe('the writes that wait for their repetition', () => {
+  const late = (key: string, time = NOW + 100): Entry => liveEntry(key, time, CURRENT, TEXT, latePrior(time, NOW))
+  const newer = (key: string, value = TEXT): Entry => liveEntry(key, NOW + 50, PREVIOUS, value)
+  const storeWith = (entryOf: (key: string) => Entry | undefined) => ({ heldWithoutValue: entryOf }) as never
+
+  it('stay behind another late write', () => {
+    const overtaken = new OvertakenWrites()
+    overtaken.compare(newer('k'), late('k'))
+    overtaken.compare(late('k'), late('k', NOW + 200))
+    expect(overtaken.take(storeWith((key) => late(key, NOW + 200)))).toEqual([newer('k')])
+  })
+
+  it('end with a delete', () => {
+    const overtaken = new OvertakenWrites()
+    overtaken.compare(newer('k'), late('k'))
+    overtaken.compare(late('k'), tombstone('k', NOW + 150, CURRENT))
+    expect(overtaken.isEmpty).toBe(true)
+  })
+
+  it('end if the key has left the store, even if a late write has created it again', () => {
+    const overtaken = new OvertakenWrites()
+    overtaken.compare(newer('k'), late('k'))
+    expect(overtaken.take(storeWith((key) => late(key, NOW + 200)))).toEqual([])
+  })
+
+  it('are limited in size', () => {
+    const overtaken = new OvertakenWrites()
+    const value = new Uint8Array(OVERTAKEN_BYTES_MAX / 4)
+    for (const key of 'abcde') overtaken.compare(newer(key, value), late(key))
+    expect(overtaken.take(storeWith(late))).toHaveLength(3)
+  })
+})
