@@ -205,7 +205,7 @@ export class Device {
       link: { value: new Proxy(link, { get: (_, name) => (name === 'token' ? token : Reflect.get(link, name)) }) },
       bytes: { value: this.#wrapBytes(parts.bytes, rights, getTab) },
     })
-    return { [CLIENT_PARTS]: wrapped, pending: 0 } as unknown as Client<string>
+    return { [CLIENT_PARTS]: wrapped, admin: client.admin, pending: 0 } as unknown as Client<string>
   }
 
   #wrapBytes(

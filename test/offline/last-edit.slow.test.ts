@@ -112,6 +112,16 @@ it.each([
   }),
 )
 
+it('a device reports an accepted edit that loses to a later write of the node that wrote its base', () =>
+  play(async ({ cluster, ada, at }) => {
+    await ada.edit('older')
+    cluster.partition(['n1'], ['n2', 'n3'])
+    await ada.start('n2')
+    await at('n1').put(KEY, 'newer')
+    await heal(cluster)
+    expect(ada.conflicts).toMatchObject([{ mine: 'older', theirs: 'newer', kept: 'theirs' }])
+  }))
+
 it.each([
   ['replaces', 'next'],
   ['deletes', undefined],
