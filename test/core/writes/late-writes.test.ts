@@ -128,6 +128,21 @@ describe('an overtaken write', () => {
     expect(shown(a, b)).toEqual(['newer', 'newer'])
   })
 
+  it('is repeated if one pull overtakes more than a node that cannot write would keep', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const editMs = a.wallMs
+    passTime(10, a, b)
+    const keys = Array.from({ length: OVERTAKEN_BYTES_MAX / 2 ** 20 + 2 }, (_, i) => `k${i}`)
+    for (const key of keys) a.write(key, 'n'.repeat(2 ** 20))
+    a.sync()
+    a.sent = []
+    passTime(10, a, b)
+    for (const key of keys) writeLate(b, editMs, 'older', key)
+    b.sync()
+    deliverAll(a, b)
+    expect(keys.filter((key) => a.read(key) === 'older')).toEqual([])
+  })
+
   it('keeps its expiry', () => {
     const {
       nodes: [a, b],
