@@ -217,7 +217,10 @@ export class Resolution {
     // A floor in the future would make every pull unsafe until then.
     this.raiseFloor(Math.min(collectableFrom(expired), this.#context.state.clock.last))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
-    if (own?.kind === 'live' && resolved !== own) changes.removed.push(removalOf(own))
+    if (own?.kind !== 'live' || resolved === own) return
+    // The rule `madeLast`: there is no merge that would repeat this value, so it stays, and reaches the responder later.
+    const isOvertaken = overtakes(expired, own) && !this.#remoteCovers(valueVersionOf(own))
+    if (!isOvertaken) changes.removed.push(removalOf(own))
   }
 
   /** The commit covers entries that the responder has dropped up to this time, so the node's floor must reach it. */

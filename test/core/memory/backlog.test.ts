@@ -1,7 +1,7 @@
 /** The rules of the backlog in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
+import { HLC_PER_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { Body } from '../../../src/core/protocol/message.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -304,10 +304,11 @@ describe('the rule `short`', () => {
 
 describe('the rule `omit`', () => {
   /** Node a has collected early, and holds 20 more values that have expired since. Returns all that it sends to c. */
-  function reconcile(a: ReplicaBench, b: ReplicaBench, c: ReplicaBench, link: () => void): Body[] {
+  function reconcile(a: ReplicaBench, b: ReplicaBench, c: ReplicaBench, link: () => void, madeAt?: number): Body[] {
     litter(a)
     runHeartbeats(KEEP_HEARTBEATS, a, b)
-    a.writeAll([put('live', 1_000, 600_000), ...keysOf('ended', 20).map((key) => put(key, 1_000, 100))])
+    const ended = keysOf('ended', 20).map((key) => ({ ...put(key, 1_000, 100), madeAt }))
+    a.writeAll([put('live', 1_000, 600_000), ...ended])
     runHeartbeats(3, a, b)
     link()
     const bodies: Body[] = []
@@ -335,6 +336,19 @@ describe('the rule `omit`', () => {
     reconcile(a, b, c, () => bringBack(c, a))
     expect(c.read('ended0000')).toBeUndefined()
     expect(restarted(c, c.records).read('ended0000')).toBeUndefined()
+  })
+
+  it('keeps a value of the requester that was made after an omitted late write', () => {
+    const [a, b, c] = absentMember()
+    c.write('ended0000', 'newer')
+    reconcile(a, b, c, () => {}, hlcFromUnixMs(c.wallMs - 1_000))
+    bringBack(c, a)
+    // If a pulled first, it would repeat the value.
+    do a.sent = a.sent.filter(({ message }) => message.body.kind !== 'pull')
+    while (deliverOnce(a, c))
+    linkAll(a, b, c)
+    runHeartbeats(20, a, b, c)
+    expect([a, b, c].map((node) => node.read('ended0000'))).toEqual(['newer', 'newer', 'newer'])
   })
 
   it('omits no value that is unexpired by the clock of a peer that has linked since the last heartbeat', () => {

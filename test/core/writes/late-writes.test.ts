@@ -1,7 +1,7 @@
 /** Of a late write and a concurrent one, the write that was made last survives. No repetition undoes a delete. */
 
 import { describe, expect, it } from 'vitest'
-import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
+import { type Entry, liveEntry, tombstone, withoutValue } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import { isLateWrite, latePrior, madeAtOf, ordinaryPrior } from '../../../src/core/model/late-write.ts'
 import { flaggingBirth, formatOrigin } from '../../../src/core/model/origin.ts'
@@ -291,6 +291,24 @@ describe('a value that was deleted while its node was away', () => {
     writeLate(a, WALL_MS - 1_000, 'created')
     meet(a, b, c)
     expect(shown(a, b, c)).toEqual(['created', 'created', 'created'])
+  })
+
+  it('is not kept if that write has expired, and the responder omits it', () => {
+    const [a, b, c] = returningNode()
+    a.writeAll([{ kind: 'put', key: 'k', value: TEXT, ttlMs: 1, madeAt: hlcFromUnixMs(WALL_MS - 1_000) }])
+    passTime(10, a, b, c)
+    a.sent = []
+    linkAll(a, c)
+    do {
+      a.sent = a.sent.map((sent) => {
+        const { body } = sent.message
+        if (body.kind !== 'entriesReply') return sent
+        const omitted = body.entries.filter(isLateWrite).map(withoutValue)
+        const entries = body.entries.filter((entry) => !isLateWrite(entry))
+        return { ...sent, message: { ...sent.message, body: { ...body, kind: 'leanEntriesReply', entries, omitted } } }
+      })
+    } while (deliverOnce(a, c))
+    expect(c.read('k')).toBeUndefined()
   })
 
   it('is not repeated from the log at the next start', () => {
