@@ -5,14 +5,12 @@ import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
 import { count, namesOrCount, size } from './words.ts'
 
-/**
- * The sizing rule of `docs/memory.md`. A node that is cut off keeps its expired values beside their successors. A third
- * copy is the room for recent garbage and for catching up. Other data must leave room for the default budget of the backlog.
- */
-const KEPT_COPIES = 2
-const LASTING_FACTOR = 1.4
-/** Short lifetimes need more than the third copy. Garbage stays some seconds longer than `backlogKeepMs`. */
+/** Stubs are safe within an eighth of the limit. The rest of this factor allows for the keys of the first seconds apart. */
+const STUBS_FACTOR = 9
+/** Garbage stays some seconds longer than `backlogKeepMs`. */
 const TURNOVER_FACTOR = 1.5
+/** A node is short of memory slightly below its limit. */
+const SHORTAGE_FACTOR = 1.05
 /** The advised limit has this much headroom, so that slight growth does not bring the warning back. */
 const HEADROOM_FACTOR = 1.1
 const MIB = 2 ** 20
@@ -47,9 +45,10 @@ function lacksRoom(memory: MemoryReport): boolean {
   return touchedEntries > 0 && expiringBytes > 0 && neededBytesOf(memory) > limitBytes
 }
 
-function neededBytesOf({ dataBytes, expiringBytes, turnoverBytes }: MemoryReport): number {
-  const roomBytes = Math.max(expiringBytes, TURNOVER_FACTOR * turnoverBytes)
-  return KEPT_COPIES * expiringBytes + roomBytes + LASTING_FACTOR * Math.max(0, dataBytes - expiringBytes)
+/** The sizing rule of `docs/memory.md`. Stubs beyond the reserve need room for a second copy, which the catch-up brings. */
+function neededBytesOf({ dataBytes, expiringBytes, turnoverBytes, stubBytes }: MemoryReport): number {
+  const twoCopiesBytes = SHORTAGE_FACTOR * (dataBytes + expiringBytes + TURNOVER_FACTOR * turnoverBytes)
+  return stubBytes === undefined ? twoCopiesBytes : Math.min(STUBS_FACTOR * stubBytes, twoCopiesBytes)
 }
 
 /** Each node that held a value counts it, so the counts are not added. */

@@ -1,7 +1,15 @@
 /** Generators for entries and their parts: every kind, and all values up to the limits that codecs must keep. */
 
 import * as fc from 'fast-check'
-import { type Entry, liveEntry, tombstone, type WrittenEntry, writtenEntry } from '../../src/core/model/entry.ts'
+import {
+  type Entry,
+  hasFormOfStub,
+  liveEntry,
+  stubOf,
+  tombstone,
+  type WrittenEntry,
+  writtenEntry,
+} from '../../src/core/model/entry.ts'
 import { HLC_MAX } from '../../src/core/model/hybrid-clock.ts'
 import { isKey, KEY_BYTES_MAX } from '../../src/core/model/key.ts'
 import { formatOrigin, type OriginId } from '../../src/core/model/origin.ts'
@@ -112,7 +120,12 @@ function entriesOf(mayBeExpired: boolean): fc.Arbitrary<readonly Entry[]> {
   )
 }
 
-export const someEntries: fc.Arbitrary<readonly Entry[]> = entriesOf(false)
+/** The entries of nodes, among which some expiring values are stubs. */
+export const someEntries: fc.Arbitrary<readonly Entry[]> = entriesOf(false).map((entries) =>
+  entries.map((entry, at) =>
+    at % 3 === 0 && entry.kind === 'live' && hasFormOfStub(stubOf(entry)) ? stubOf(entry) : entry,
+  ),
+)
 export const someEventEntries: fc.Arbitrary<readonly Entry[]> = entriesOf(true)
 
 export const someVector: fc.Arbitrary<VectorEntries> = fc.uniqueArray(fc.tuple(someOrigin, someTime), {

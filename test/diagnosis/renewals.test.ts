@@ -12,6 +12,7 @@ const SESSIONS = {
   dataBytes: 72 * MIB,
   expiringBytes: 72 * MIB,
   turnoverBytes: 0,
+  stubBytes: 30 * MIB,
   touchedEntries: 500,
 }
 
@@ -29,7 +30,10 @@ describe('the room for renewed values', () => {
   it.each([
     ['sessions', SESSIONS],
     ['short lifetimes', { ...SESSIONS, dataBytes: 30 * MIB, expiringBytes: 30 * MIB, turnoverBytes: 30 * MIB }],
-    ['a few sessions beside lasting data', { ...SESSIONS, dataBytes: 75 * MIB, expiringBytes: MIB }],
+    [
+      'sessions beside lasting data',
+      { ...SESSIONS, dataBytes: 85 * MIB, expiringBytes: 15 * MIB, stubBytes: 15 * MIB },
+    ],
   ])('is enough with the advised limit for %s', (_, memory) => {
     const [finding] = checkRenewals([node('a', memory)])
     const limitBytes = MIB * Number(/a limit of (\d+) MiB/.exec(finding?.advice ?? '')?.[1])
@@ -38,7 +42,8 @@ describe('the room for renewed values', () => {
   })
 
   it.each([
-    ['sessions below a third of the limit', { ...SESSIONS, dataBytes: 33 * MIB, expiringBytes: 33 * MIB }],
+    ['small sessions below half of the limit', { ...SESSIONS, dataBytes: 45 * MIB, expiringBytes: 45 * MIB }],
+    ['large sessions, whose stubs fit the reserve', { ...SESSIONS, stubBytes: 9 * MIB }],
     ['a few sessions in a store that is two thirds full', { ...SESSIONS, dataBytes: 66 * MIB, expiringBytes: MIB }],
     ['a store without touches', { ...SESSIONS, touchedEntries: 0 }],
     ['a store in which nothing expires', { ...SESSIONS, expiringBytes: 0 }],
@@ -46,6 +51,11 @@ describe('the room for renewed values', () => {
     ['a node that is reading its log', undefined],
   ])('is no concern for %s', (_, memory) => {
     expect(checkRenewals([node('a', memory)])).toEqual([])
+  })
+
+  it('is missing on a node of 0.9.0, which makes no stubs', () => {
+    const { stubBytes: _, ...memory } = SESSIONS
+    expect(checkRenewals([node('a', memory)])).toHaveLength(1)
   })
 
   it('is no concern for a single node', () => {

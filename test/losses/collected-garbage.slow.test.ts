@@ -89,26 +89,26 @@ itTries(
 )
 
 itTries(
-  'a cut-off node that is short of memory ends renewed values, unless they take a third of its limit',
+  'the larger side of a partition ends renewed values, unless it has the memory for their stubs',
   async (begin) => {
-    const sessions = Array.from({ length: 100 }, (_, at) => `sessions/${at}`)
-    const value = 'x'.repeat(10_000)
+    const sessions = Array.from({ length: 1_000 }, (_, at) => `sessions/${at}`)
+    const upload = 'x'.repeat(10_000)
     const [roomy, tight] = await Promise.all([
-      begin('ab', { memoryBytesMax: 3_100_000, backlogKeepMs: 1_000 }),
-      begin('ab', { memoryBytesMax: 1_500_000, backlogKeepMs: 1_000 }),
+      begin('abc', { memoryBytesMax: 1_200_000, backlogKeepMs: 1_000 }),
+      begin('abc', { memoryBytesMax: 600_000, backlogKeepMs: 1_000 }),
     ])
     for (const trial of [roomy, tight]) {
-      for (const key of sessions) await trial.on('a').put(key, value, { ttl: LIFETIME_MS, ack: 'all' })
-      await trial.cutOff('a')
-      // The values expire on a without a wait, and the later touches of b win.
-      for (const key of sessions) await trial.on('a').touch(key, { ttl: 1 })
+      await Promise.all(sessions.map((key) => trial.on('a').put(key, 'ada', { ttl: LIFETIME_MS, ack: 'all' })))
+      await trial.cutOff('c')
+      // The values expire on a and b without a wait, and the later touches of c win.
+      await Promise.all(sessions.map((key) => trial.on('a').touch(key, { ttl: 1 })))
       await trial.letPass(1)
-      for (const key of sessions) await trial.on('b').touch(key, { ttl: LIFETIME_MS })
-      for (const key of sessions)
+      await Promise.all(sessions.map((key) => trial.on('c').touch(key, { ttl: LIFETIME_MS })))
+      for (let at = 0; at < 55; at++)
         await until('a has room', () =>
           trial
             .on('a')
-            .put(`new/${key}`, value)
+            .put(`uploads/${at}`, upload)
             .then(() => true, ignoreFullMemory),
         )
     }

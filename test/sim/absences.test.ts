@@ -12,6 +12,7 @@ import type { Input } from '../../src/core/protocol/step.ts'
 
 const FORGET_AFTER_MS = 20_000
 const CUT_MS = 10_000
+const LIMIT_BYTES = 8_000
 const ONE_WAY: Step = { kind: 'oneWay', atMs: 0, forMs: 9_000, from: ['a'], to: ['c'] }
 
 const runOf = (name: string): string => `${name}/1/0/aaaaaaaaaa`
@@ -38,8 +39,9 @@ class Cluster {
     return this
   }
 
-  step(name: string, input: object): this {
-    const node = { name, host: { replica: { origin: runOf(name) } } } as SimNode
+  step(name: string, input: object, sparedBytes = 0): this {
+    const memory = { limits: { smallest: { bytes: LIMIT_BYTES } } }
+    const node = { name, host: { replica: { origin: runOf(name), memory, store: { sparedBytes } } } } as SimNode
     this.circumstances.stepped(node, input as Input, this.#nowMs)
     return this
   }
@@ -148,5 +150,25 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
   it('need not keep them if it has lost members on three occasions', () => {
     const cluster = new Cluster('abcd').talk(CUT_MS, 'abc', 'abd').talk(CUT_MS, 'ac', 'abd')
     expect(cluster.talk(FORGET_AFTER_MS, 'abd').mustKeep('c')).toBe(false)
+  })
+})
+
+describe('a node that is short of memory', () => {
+  function mayDrop(node: string, sparedBytes: number): boolean {
+    const partition: Step = { kind: 'partition', atMs: CUT_MS, forMs: 60_000, parts: [['a', 'b'], ['c']] }
+    const cluster = new Cluster('abc', { steps: [partition] }).talk(5_000, 'ab')
+    return cluster.step(node, { kind: 'tick' }, sparedBytes).circumstances.mayDropSpared(node)
+  }
+
+  it('must keep what fits its reserve', () => {
+    expect(mayDrop('a', LIMIT_BYTES / 8)).toBe(false)
+  })
+
+  it('may drop more than that on the larger side', () => {
+    expect(mayDrop('a', LIMIT_BYTES / 2)).toBe(true)
+  })
+
+  it('must keep everything on the smaller side', () => {
+    expect(mayDrop('c', LIMIT_BYTES / 2)).toBe(false)
   })
 })

@@ -32,13 +32,14 @@ describe('a sweep by a node that knows a later run of the author of a touch', ()
 })
 
 describe('an early sweep by a node that lacks the touch of a current member', () => {
-  function mayLoseTouch(dataBytes: number): boolean {
+  function mayLoseTouch(dataBytes: number, exceedsReserve = true): boolean {
     const bench = ReplicaBench.ready('a', { replica: { memoryBytesMax: 100_000 } })
     const { replica, origin } = bench
     bench.write('data', 'x'.repeat(dataBytes))
     vi.spyOn(replica.memory.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
     const floors = new FloorsRaised()
     const sweep = liveEntry(shardPrefixOf('k', ''), 30, origin, new Uint8Array(), 0, REMOVED)
+    vi.spyOn(floors.circumstances, 'mayDropSpared').mockReturnValue(exceedsReserve)
     floors.logged('a', { kind: 'member', origin: TOUCH.origin, address: '' }, replica)
     floors.logged('a', { kind: 'write', origin, upTo: sweep.time, entries: [sweep] }, replica)
     return floors.isSweptAheadOf(sweep, TOUCH)
@@ -46,6 +47,10 @@ describe('an early sweep by a node that lacks the touch of a current member', ()
 
   it('may lose the touch if memory is short', () => {
     expect(mayLoseTouch(98_000)).toBe(true)
+  })
+
+  it('must spare the value while the spared entries fit the reserve', () => {
+    expect(mayLoseTouch(98_000, false)).toBe(false)
   })
 
   it('must spare the value otherwise', () => {

@@ -7,7 +7,8 @@ import { planWith } from '../../sim/scenarios/scenario.ts'
 import { checkRenewals } from '../../src/diagnosis/renewals.ts'
 
 const LIMIT_BYTES = 200_000
-const VALUE = 'x'.repeat(1_000)
+/** A real piece would be larger than the room between this limit and its ceiling. */
+const LIMITS = { ...REAL_LIMITS, replica: { ...REAL_LIMITS.replica, pieceBytesMax: 1_024 } }
 const STEPS_PER_LIFETIME = 20
 const STEPS = 3 * STEPS_PER_LIFETIME
 
@@ -18,17 +19,23 @@ interface Outcome {
   reportedLost: number | undefined
 }
 
-/** The node n1 renews all sessions, while n3 is cut off and creates as many in each lifetime. */
-async function partitionWith(share: number, ttl: number): Promise<Outcome> {
-  const memory = { limitsBytes: new Array(3).fill(LIMIT_BYTES), backlogKeepMs: 30_000, evictPrefixes: [] }
-  const plan = planWith({ seed: 1, clients: 0, lengthMs: 3 * ttl + 40_000, steps: [], nodes: 3, memory })
+function ignoreIfFull(error: { code?: string }): void {
+  if (error.code !== 'ERR_MEMORY_FULL') throw error
+}
+
+/** The node n1 renews all sessions, while n3 is cut off and tries to create as many in each lifetime. */
+async function partitionWith(share: number, valueBytes: number, ttl: number): Promise<Outcome> {
+  const value = 'x'.repeat(valueBytes)
+  const ceilingBytes = 1.25 * LIMIT_BYTES
+  const memory = { limitsBytes: new Array(3).fill(LIMIT_BYTES), ceilingBytes, backlogKeepMs: 30_000, evictPrefixes: [] }
+  const plan = planWith({ seed: 1, clients: 0, lengthMs: 4 * ttl + 80_000, steps: [], nodes: 3, memory })
   const outcome: Outcome = { sessions: 0, wasWarned: false, left: -1, reportedLost: undefined }
   const workload: Workload = async (cluster) => {
     await cluster.sleep(3_000)
     const near = cluster.connect('n1', { discover: false })
     const far = cluster.connect('n3', { discover: false })
     while (((await near.admin.status()).memory?.usedBytes ?? 0) < share * LIMIT_BYTES)
-      await near.put(`s/${outcome.sessions++}`, VALUE, { ttl })
+      await near.put(`s/${outcome.sessions++}`, value, { ttl })
     const renew = async (lifetime: number): Promise<void> => {
       for (let at = 0; at < outcome.sessions; at++) await near.touch(`s/${at}`, { ttl: lifetime })
     }
@@ -41,29 +48,36 @@ async function partitionWith(share: number, ttl: number): Promise<Outcome> {
     let created = 0
     for (let step = 1; step <= STEPS; step++) {
       if (step % 5 === 1) await renew(ttl)
-      while (created < (step * outcome.sessions) / STEPS_PER_LIFETIME) await far.put(`new/${created++}`, VALUE, { ttl })
+      while (created < (step * outcome.sessions) / STEPS_PER_LIFETIME)
+        await far.put(`new/${created++}`, value, { ttl }).catch(ignoreIfFull)
       await cluster.sleep(Math.max(0, beganMs + (step * ttl) / STEPS_PER_LIFETIME - cluster.now()))
     }
-    await renew(ttl + 30_000)
+    await renew(10 * ttl)
     await cluster.heal()
-    await cluster.sleep(20_000)
+    // The sessions of both sides may not fit together before the new ones have expired.
+    await cluster.sleep(ttl + 60_000)
     outcome.left = await near.count({ prefix: 's/' })
     outcome.reportedLost = (await near.admin.status()).counters.renewedValuesLost
   }
-  const { result } = await runProgram(plan, workload, {}, REAL_LIMITS, { isRehearsal: true, verdicts: undefined })
+  const { result } = await runProgram(plan, workload, {}, LIMITS, { isRehearsal: true, verdicts: undefined })
   expect(result.violation?.message).toBeUndefined()
   return outcome
 }
 
-it('keeps sessions that take a third of the limit, without a warning', async () => {
-  const { sessions, ...outcome } = await partitionWith(0.33, 60_000)
-  expect(outcome).toEqual({ wasWarned: false, left: sessions, reportedLost: 0 })
-})
-
 it.each([
-  [0.36, 60_000],
-  [0.3, 30_000],
-])('warns before sessions with a share of %d and a lifetime of %d ms are lost, and counts them', async (share, ttl) => {
-  const { sessions, ...outcome } = await partitionWith(share, ttl)
-  expect(outcome).toEqual({ wasWarned: true, left: 0, reportedLost: sessions })
+  [0.7, 1_000, 60_000],
+  [0.7, 1_000, 30_000],
+  [0.33, 200, 60_000],
+])(
+  'keeps sessions with a share of %d, %d bytes and a lifetime of %d ms, without a warning',
+  async (share, bytes, ttl) => {
+    const { sessions, ...outcome } = await partitionWith(share, bytes, ttl)
+    expect(outcome).toEqual({ wasWarned: false, left: sessions, reportedLost: 0 })
+  },
+)
+
+it('warns before small sessions are lost that keep a full node from catching up', async () => {
+  const { sessions, left, wasWarned } = await partitionWith(0.85, 300, 60_000)
+  expect(wasWarned).toBe(true)
+  expect(left).toBeLessThan(sessions)
 })

@@ -1,7 +1,7 @@
 /** Tracks which members this node has met, by a hello or an envelope, and to which run the facts from there apply. */
 
 import { nameOf, type OriginId } from '../model/origin.ts'
-import type { Release } from '../protocol/release.ts'
+import { RELEASE, type Release } from '../protocol/release.ts'
 import { isAbove } from './forgotten-runs.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
@@ -37,6 +37,11 @@ export class MetMembers {
   /** Whether the member's current run belongs to the process that this node has met last, so that its facts apply. */
   isCurrent({ name, heartbeat }: Member): boolean {
     return this.#known.get(name)?.run === heartbeat.origin
+  }
+
+  /** Whether a peer can decode stubs. The previous release is treated as if this node had collected them. */
+  readsStubs(name: string): boolean {
+    return (this.releaseOf(name) ?? 0) >= RELEASE
   }
 
   /** The release of the process that this node has met last. Unless `isCurrent`, the member may run another by now. */

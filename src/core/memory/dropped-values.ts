@@ -8,7 +8,7 @@ import { isEvictable } from '../model/cache-keys.ts'
 import { type Collection, collectionUpTo, isSpared } from '../model/collection.ts'
 import { collectableFrom, type Entry, isNeverVisible } from '../model/entry.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
-import { nameOf } from '../model/origin.ts'
+import type { AbsentMembers } from './absent-members.ts'
 
 const LOGGED_EVERY_MS = 10 * 60_000
 const WARNING =
@@ -18,6 +18,7 @@ const WARNING =
 
 export class DroppedValues {
   readonly #context: ReplicaContext
+  readonly #absentMembers: AbsentMembers
   /** What a collection would spare for the absent members. */
   #sparing: Collection = collectionUpTo(0)
   #absent: readonly string[] = []
@@ -25,22 +26,22 @@ export class DroppedValues {
   #count = 0
   #loggedMs = Number.NEGATIVE_INFINITY
 
-  constructor(context: ReplicaContext) {
+  constructor(context: ReplicaContext, absentMembers: AbsentMembers) {
     this.#context = context
+    this.#absentMembers = absentMembers
   }
 
   /** Called before each collection. Notes which members are absent. */
   follow(): void {
     const { membership, state, options } = this.#context
-    const { minority, missedCuts, endedCuts } = membership.forgetting
+    const { missedCuts, endedCuts } = membership.forgetting
     // An early collection stays below this time.
     const keptFrom = state.clock.last - options.backlogKeepMs * HLC_PER_MS
-    const runs = Array.from(membership.members.values(), ({ heartbeat }) => heartbeat.origin)
-    const lagging = runs.filter((run) => state.coverage.versionVector.get(run) < keptFrom)
+    const lagging = this.#absentMembers.lagging.map(({ heartbeat }) => heartbeat.origin)
     const ended = endedCuts.times().filter((cut) => cut < keptFrom)
     const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...missedCuts.cuts]
     this.#sparing = { floor: 0, cuts, slack: options.backlogSlackMs * HLC_PER_MS }
-    this.#absent = [...lagging, ...minority.missedRuns].map(nameOf)
+    this.#absent = this.#absentMembers.names
   }
 
   /** `heldSince`: as in `isSpared`. */

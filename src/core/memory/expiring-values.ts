@@ -1,8 +1,9 @@
 /**
  * Measures the values outside the cache that expire, and counts those that were touched. During a partition the rule
- * `spare` keeps one more copy of them, so `hearsay doctor` needs these figures to tell whether the limit has room for it.
+ * `spare` keeps them after their expiry, so `hearsay doctor` needs these figures to tell whether the limit has room for it.
  */
 
+import { mayBecomeStub } from '../model/collection.ts'
 import { isHiddenKey, isShardKey } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
@@ -22,6 +23,8 @@ export class ExpiringValues implements RowObserver {
   bytes = 0
   /** The garbage of `backlogKeepMs`, if each of them is replaced when it expires. Read-only for other classes. */
   turnoverBytes = 0
+  /** Their memory without the bytes that the rule `stub` can free. Read-only for other classes. */
+  stubBytes = 0
   readonly #store: Store
   readonly #options: Options
   readonly #expiringRows = new RowSet()
@@ -59,7 +62,9 @@ export class ExpiringValues implements RowObserver {
     const { records } = this.#store
     const bytes = livingBytesAt(this.#store, row)
     const lifetimeMs = Math.max(LIFETIME_MS_MIN, records.expiryAt(row) - unixMsFromHlc(records.timeAt(row)))
+    const freeableBytes = mayBecomeStub(records.keyAt(row)) ? records.valueLengthAt(row) : 0
     this.bytes += sign * bytes
+    this.stubBytes += sign * (bytes - freeableBytes)
     this.turnoverBytes += sign * Math.round((bytes * this.#options.backlogKeepMs) / lifetimeMs)
   }
 

@@ -1,5 +1,8 @@
 /** One round of garbage collection: which tombstones and expired values it drops. All times are HLC. */
 
+import { isHiddenKey } from './hidden-key.ts'
+import { RESERVED_PREFIX } from './key.ts'
+
 export interface Collection {
   /** Entries that were deleted or expired at or before this time may be collected. */
   readonly floor: number
@@ -7,6 +10,8 @@ export interface Collection {
   readonly cuts: readonly number[]
   /** A member may have received writes for this long after its cut. */
   readonly slack: number
+  /** The rule `stub`: if set, the expired values that the collection spares lose their bytes. */
+  readonly makesStubs?: true
   /** If set, the collection drops only the garbage of the cache with these prefixes. */
   readonly cachePrefixes?: readonly string[]
 }
@@ -22,6 +27,11 @@ export function collectionUpTo(floor: number): Collection {
  */
 export function isSpared({ cuts, slack }: Collection, endedAt: number, heldSince: number): boolean {
   return cuts.some((cut) => heldSince <= cut + slack && endedAt > cut)
+}
+
+/** The rule `stub` applies only to the plain values of users. */
+export function mayBecomeStub(key: string): boolean {
+  return !isHiddenKey(key) && !key.startsWith(RESERVED_PREFIX)
 }
 
 export function isDue(collection: Collection, endedAt: number, heldSince: number): boolean {

@@ -12,6 +12,8 @@ export interface QueuedRows {
   /** Whether the row still has an entry that ends at this time. Items in the queue may be stale. */
   endsAt(row: number, at: number): boolean
   heldSince(row: number): number
+  /** Called for each row that a collection spares. Returns whether it still has bytes that a stub would free. */
+  spare(row: number, makesStub: boolean): boolean
 }
 
 export class CollectionQueue {
@@ -22,6 +24,8 @@ export class CollectionQueue {
   /** Rows that were due, but that the collection `#sparedFor` has spared. */
   #spared = new DeadlineHeap()
   #sparedFor = collectionUpTo(0)
+  /** Whether `#spared` may have values that are no stubs yet. */
+  #sparesValues = false
   /** The number of rows with a tombstone or an expiring value. */
   #count = 0
   #running: Collection | undefined
@@ -75,6 +79,7 @@ export class CollectionQueue {
     if (this.#sparesLess(collection) && this.#spared.size > 0) {
       this.#sources.push(this.#spared)
       this.#spared = new DeadlineHeap()
+      this.#sparesValues = false
     }
     this.#sparedFor = collection
     if (this.hasWorkFor(collection)) this.#running = collection
@@ -95,9 +100,15 @@ export class CollectionQueue {
       if (row === undefined) this.#finish()
       else if (!this.#rows.endsAt(row, at)) continue
       else if (this.#arrivedSince.has(row)) this.#skipped.push([at, row])
-      else if (isSpared(this.#running, at, this.#rows.heldSince(row))) this.#spared.add(at, row)
+      else if (isSpared(this.#running, at, this.#rows.heldSince(row))) this.#spare(row, at, this.#running)
       else drop(row)
     }
+  }
+
+  #spare(row: number, at: number, { makesStubs }: Collection): void {
+    this.#spared.add(at, row)
+    const hasValue = this.#rows.spare(row, makesStubs === true)
+    this.#sparesValues ||= hasValue
   }
 
   #finish(): void {
@@ -108,7 +119,8 @@ export class CollectionQueue {
     this.#sources = this.#sources.filter((heap) => heap === this.#waiting || heap.size > 0)
   }
 
-  #sparesLess({ cuts, slack }: Collection): boolean {
+  #sparesLess({ cuts, slack, makesStubs }: Collection): boolean {
+    if (makesStubs && this.#sparesValues) return true
     const former = this.#sparedFor
     return former.cuts.some((cut) => !cuts.includes(cut) || slack < former.slack)
   }

@@ -7,12 +7,11 @@ import { invariant } from '../errors.ts'
 import { isEvictable } from '../model/cache-keys.ts'
 import type { Collection } from '../model/collection.ts'
 import { collectableFrom } from '../model/entry.ts'
-import { CollectionQueue } from './collection-queue.ts'
+import { CollectionQueue, type QueuedRows } from './collection-queue.ts'
 import type { EntryRecords } from './table/entry-records.ts'
 import { RowSet } from './table/row-set.ts'
 
-interface Rows {
-  heldSince(row: number): number
+interface Rows extends Pick<QueuedRows, 'heldSince' | 'spare'> {
   /** The bytes that `countGarbage` has added for the current entry of the row. */
   garbageBytes(row: number): number
 }
@@ -110,10 +109,16 @@ export class CollectionQueues {
     this.#others.advance(max, drop)
   }
 
+  /** Whether the entry of a queued row belongs to the cache. */
+  isCached(row: number): boolean {
+    return this.#cacheRows.has(row)
+  }
+
   #newQueue(isCache: boolean): CollectionQueue {
     return new CollectionQueue({
       endsAt: (row, at) => this.#cacheRows.has(row) === isCache && this.#endOf(row) === at,
       heldSince: (row) => this.#rows.heldSince(row),
+      spare: (row, makesStub) => this.#rows.spare(row, makesStub),
     })
   }
 

@@ -96,8 +96,8 @@ export class PullSnapshot implements Snapshot {
     if (!isUnread) return
     const entry = this.#records.borrowAt(row)
     // The rule `successor`. A dropped entry has no successor and is always copied, since the reader may have an older
-    // value of its key.
-    if (next !== undefined && !this.#mayCopy(entry)) {
+    // value of its key. The same holds if a stub replaces it, which not every reader can receive.
+    if (next !== undefined && !next.isStub && !this.#mayCopy(entry)) {
       this.#replacedRows.add(row)
       return
     }

@@ -1,12 +1,21 @@
 /** The entries in a record. Every write takes this path, so the code is written for speed. */
 
 import { invariant } from '../../core/errors.ts'
-import { type Entry, hasAgreedFlag, liveEntry, renewal, tombstone, type WrittenEntry } from '../../core/model/entry.ts'
+import {
+  type Entry,
+  hasAgreedFlag,
+  hasFormOfStub,
+  liveEntry,
+  renewal,
+  stubOf,
+  tombstone,
+  type WrittenEntry,
+} from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
 import type { OriginTable } from '../../core/protocol/origin-table.ts'
 import { type Field, putBytes, putText, putTime, putVarint, textBound, VARINT_BYTES_MAX } from './field.ts'
 import type { FieldReader } from './field-reader.ts'
-import { AGREED, EXPIRES, HAS_PRIOR, LIVE, RENEWS, TIME_BYTES } from './record-type.ts'
+import { AGREED, EXPIRES, HAS_PRIOR, LIVE, RENEWS, STUB, TIME_BYTES } from './record-type.ts'
 
 /** Kind, author, time, prior, expiry, and the version that a touch renews. */
 const ENTRY_BYTES_MAX: number = 1 + 2 * VARINT_BYTES_MAX + 4 * TIME_BYTES
@@ -59,7 +68,8 @@ function putEntry(table: OriginTable, entry: WrittenEntry, bytes: Buffer, at: nu
     (prior === 0 ? 0 : HAS_PRIOR) |
     (expiresAt === undefined ? 0 : EXPIRES) |
     (renews === undefined ? 0 : RENEWS) |
-    (hasAgreedFlag(entry) ? AGREED : 0)
+    (hasAgreedFlag(entry) ? AGREED : 0) |
+    (isLive && entry.isStub ? STUB : 0)
   at = putVarint(bytes, at + 1, table.indexOf(entry.origin))
   at = putTime(bytes, at, entry.time)
   if (prior !== 0) {
@@ -80,6 +90,14 @@ function putEntry(table: OriginTable, entry: WrittenEntry, bytes: Buffer, at: nu
 
 export function readEntry(reader: FieldReader): WrittenEntry {
   const kind = reader.byte()
+  const entry = readFields(reader, kind & ~STUB)
+  if ((kind & STUB) === 0) return entry
+  if (hasFormOfStub(entry)) return stubOf(entry)
+  reader.break()
+  return entry
+}
+
+function readFields(reader: FieldReader, kind: number): WrittenEntry {
   const isLive = (kind & LIVE) !== 0
   const expires = (kind & EXPIRES) !== 0
   const isTouch = (kind & RENEWS) !== 0

@@ -109,6 +109,12 @@ export class FrameReader {
     return true
   }
 
+  skipTrue(): boolean {
+    if (this.#bytes[this.#at] !== 0xc3) return false
+    this.#at++
+    return true
+  }
+
   /** Well-formed text of at most `bytesMax` bytes of UTF-8. */
   text(bytesMax: number, what: string): string {
     const token = this.#byte(what)

@@ -202,12 +202,11 @@ describe('the rule `missed`', () => {
       runHeartbeats(2, a, b, c)
       cut(c, a, b)
       runApart(FORGOTTEN, [c])
-      const warningsBefore = warningsOf(c)
       const refusals = keysOf('data', 80).flatMap((key) => {
         runApart(1, [c])
         return refusalOf(c, put(key)) ?? []
       })
-      return { c, refusals, warningsBefore }
+      return { c, refusals }
     }
 
     it.each([{}, { backlogBytesMax: 0 }])('refuses no write, with %o', (options) => {
@@ -217,10 +216,24 @@ describe('the rule `missed`', () => {
     it.each([
       ['has forgotten the others', {}],
       ['still waits for the others', { forgetAfterMs: 0 }],
-    ])('a node that %s warns once, when it drops the values', (_, options) => {
-      const { c, warningsBefore } = filledUp(options)
-      expect(warningsBefore).toEqual([])
-      expect(warningsOf(c)).toHaveLength(1)
+    ])('a node that %s keeps stubs of the values, without a warning', (_, options) => {
+      const { c } = filledUp(options)
+      expect(c.replica.store.stubCount).toBe(30)
+      expect(warningsOf(c)).toEqual([])
+    })
+
+    it('a node of the majority warns once, when it drops the values', () => {
+      const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { ...replica, ...memory, forgetAfterMs: 0 } })
+      a.writeAll(keysOf('session', 250).map((key) => put(key, 10, TTL_MS)))
+      runHeartbeats(2, a, b, c)
+      cut(c, a, b)
+      runApart(FORGOTTEN, [a, b])
+      expect(warningsOf(a)).toEqual([])
+      for (const key of keysOf('data', 80)) {
+        a.writeAll([put(key)])
+        runApart(1, [a, b])
+      }
+      expect(warningsOf(a)).toHaveLength(1)
     })
 
     it('a node does not warn of values that no other member has had', () => {

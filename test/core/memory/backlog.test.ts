@@ -284,8 +284,8 @@ describe('a deleted value that reappears', () => {
 
 describe('the rule `short`', () => {
   it('collects the spared keys rather than refuse writes', () => {
-    const sessions = keysOf('session', 48).map((key) => put(key, 1_000, 1_200 * (2 + SLACK_HEARTBEATS)))
-    const [a, b] = absentMember({ memoryBytesMax: 50_000 }, sessions)
+    const tokens = keysOf('token', 420).map((key) => put(key, 1, 1_200 * (2 + SLACK_HEARTBEATS)))
+    const [a, b] = absentMember({ memoryBytesMax: 50_000 }, tokens)
     expect(refusalOf(a, put('new'))).toBe('ERR_MEMORY_FULL')
     runHeartbeats(KEEP_HEARTBEATS, a, b)
     expect(heldKeysOf(a)).toEqual([])

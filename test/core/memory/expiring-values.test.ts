@@ -28,6 +28,11 @@ it('estimates the garbage of `backlogKeepMs` from the lifetimes', () => {
   expect(turnoverBytes).toBe(3 * expiringBytes)
 })
 
+it('predicts what their stubs take', () => {
+  const { expiringBytes, stubBytes } = withSessions().replica.memory.report
+  expect(stubBytes).toBe(expiringBytes - 500 * SESSIONS.length)
+})
+
 it('counts the touched values, also after a restart', () => {
   const node = withSessions()
   for (const one of [node, restarted(node, node.records), restarted(node, checkpointOf(node))])
@@ -39,7 +44,12 @@ it('counts nothing that has expired, was deleted or was overwritten', () => {
   node.write('session/0000')
   node.write('session/0001', 'lasting')
   runAlone(6, node)
-  expect(node.replica.memory.report).toMatchObject({ expiringBytes: 0, turnoverBytes: 0, touchedEntries: 0 })
+  expect(node.replica.memory.report).toMatchObject({
+    expiringBytes: 0,
+    turnoverBytes: 0,
+    stubBytes: 0,
+    touchedEntries: 0,
+  })
 })
 
 it('leaves out the cache', () => {

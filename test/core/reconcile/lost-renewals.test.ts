@@ -124,7 +124,9 @@ it.each([1, 2])('reports the values that were renewed before the peer restarted 
     runAlone(1, hub, shop)
     hub.receive(shop, { kind: 'gossip', updates: [] })
   }
-  shop.step({ kind: 'setMemoryLimit', bytes: 7_000 })
+  // As a node of the larger side would, it drops what exceeds its reserve.
+  vi.spyOn(shop.replica.memory.backlog.absent, 'outnumberThisNode', 'get').mockReturnValue(false)
+  shop.step({ kind: 'setMemoryLimit', bytes: 900 })
   runAlone(20, hub, shop)
   shop.step({ kind: 'setMemoryLimit', bytes: 0 })
   expect(heldKeysOf(shop)).toEqual(['order'])

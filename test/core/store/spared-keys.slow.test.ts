@@ -121,7 +121,7 @@ describe('a collection with cuts', () => {
       examined++
       return time === endedAt
     }
-    const queue = new CollectionQueue({ endsAt, heldSince: () => 0 })
+    const queue = new CollectionQueue({ endsAt, heldSince: () => 0, spare: () => false })
     const collect = (cuts: readonly number[]): void => {
       queue.start({ floor: endedAt, cuts, slack: 0 })
       queue.advance(ALL, () => {})

@@ -230,7 +230,8 @@ class Body {
       if (value === undefined && renews !== undefined)
         return { kind: 'renewal', key, time, origin, value, expiresAt, renews }
       const isAgreed = (kind & 16) === 0 ? undefined : true
-      const fields = { key, time, origin, value, prior, expiresAt, renews, isAgreed }
+      const isStub = (kind & 32) === 0 ? undefined : true
+      const fields = { key, time, origin, value, prior, expiresAt, renews, isAgreed, isStub }
       return { kind: value === undefined ? 'tombstone' : 'live', ...fields }
     })
   }
@@ -319,7 +320,8 @@ function earlyFloor(vector: Vector, floor: number): object | undefined {
   const [slack] = notes(vector, 'slack00000')
   const cuts = notes(vector, 'cut0000000').map(([, cut]) => cut)
   const kind = notes(vector, 'stable0000').length > 0 ? 'sparingFloor' : 'earlyFloor'
-  return slack && { kind, floor, cuts, slack: slack[1] }
+  const stubs = notes(vector, 'stubs00000').length > 0 ? { makesStubs: true } : {}
+  return slack && { kind, floor, cuts, slack: slack[1], ...stubs }
 }
 
 /** A vector whose times are all 0 names founders. */

@@ -32,6 +32,7 @@ import {
   RETIRED,
   RecordReader,
   SHOWN,
+  STUB,
   TOMBSTONE,
   wordOf,
 } from './record-reader.ts'
@@ -217,8 +218,8 @@ export class EntryRecords extends RecordReader {
 
   /** Writes the origin, the flags and the optional fields of the record at `at`. Returns the word at which its key begins. */
   #putOptions(words: Int32Array, at: number, entry: EntryHead, flags: number): number {
-    const { origin, prior, expiresAt, renews, isAgreed } = entry
-    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags | (isAgreed ? AGREED : 0)
+    const { origin, prior, expiresAt, renews, isAgreed, isStub } = entry
+    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags | (isAgreed ? AGREED : 0) | (isStub ? STUB : 0)
     let next = at + HEAD_WORDS
     if (prior !== 0) {
       putFloat(words, next, prior)

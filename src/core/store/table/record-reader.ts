@@ -38,7 +38,8 @@ export const AGREED = 32
 export const RETIRED = 64
 /** The value was read, so an entry or a decoded value may still refer to these bytes. */
 export const SHOWN = 128
-export const FLAG_BITS = 8
+export const STUB = 256
+export const FLAG_BITS = 9
 
 const float = new Float64Array(1)
 const halves = new Int32Array(float.buffer)
@@ -122,7 +123,7 @@ export class RecordReader {
     if (flags & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt, isAgreed)
     let renews: Version | undefined
     if (flags & RENEWS) renews = { time: floatAt(words, at), origin: this.origins[words[at + 2] ?? 0] ?? '' }
-    return liveEntry(key, time, origin, value, prior, expiresAt, renews, isAgreed)
+    return liveEntry(key, time, origin, value, prior, expiresAt, renews, isAgreed, (flags & STUB) !== 0)
   }
 
   #valueOf(reference: number): Uint8Array {

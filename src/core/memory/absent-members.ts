@@ -1,0 +1,70 @@
+/**
+ * The members for which a node spares garbage. Everything here follows from the members and the version vector, which the
+ * log restores, so a restart changes no verdict.
+ */
+
+import type { ReplicaContext } from '../context/replica-context.ts'
+import { isPresent, type Member } from '../membership/member-table.ts'
+import { HLC_PER_MS } from '../model/hybrid-clock.ts'
+import { nameOf } from '../model/origin.ts'
+
+export class AbsentMembers {
+  readonly #context: ReplicaContext
+
+  constructor(context: ReplicaContext) {
+    this.#context = context
+  }
+
+  /** The members whose writes of the last `backlogKeepMs` this node lacks. An early collection does not wait for them. */
+  get lagging(): Member[] {
+    const { membership, options } = this.#context
+    return [...membership.members.values()].filter((member) => this.#lagsBy(options.backlogKeepMs, member))
+  }
+
+  /** The names of the lagging members, and of those that this node misses. */
+  get names(): string[] {
+    const { missedRuns } = this.#context.membership.forgetting
+    return [...this.lagging.map(({ name }) => name), ...missedRuns.map(nameOf)]
+  }
+
+  /**
+   * The rule `outnumbered`: whether this node misses members, or has lost at least as many at one time as its side still
+   * has. That lasts until it has caught up with those that are back.
+   */
+  get outnumberThisNode(): boolean {
+    const { membership, effects, options } = this.#context
+    const { members, forgetting } = membership
+    if (forgetting.minority.missesMembers) return true
+    const running = [...members.values()].filter(({ status, heartbeat }) => status !== 'left' && !heartbeat.joining)
+    const present = running.filter(({ status }) => isPresent(status))
+    const silent = running.filter(({ status }) => !isPresent(status))
+    // Of the members that return together, the idle ones seem caught up first.
+    const healthyLagMsMax = Math.max(options.backlogKeepMs, options.backlogSlackMs)
+    if (present.some((member) => this.#lagsBy(healthyLagMsMax, member))) return true
+    // A member that has restarted meanwhile may have touches of its previous run, which only its view shows.
+    const ownSide = present.filter(({ heartbeat }) => heartbeat.viewHash === effects.heartbeat.viewHash)
+    const lostCount = this.#largestLossOf(silent) + present.length - ownSide.length
+    return lostCount > ownSide.length
+  }
+
+  #lagsBy(ms: number, member: Member): boolean {
+    return this.#cutOf(member) < this.#context.state.clock.last - ms * HLC_PER_MS
+  }
+
+  /** The greatest number of these members that fell silent together, each within the slack of the next. */
+  #largestLossOf(silent: readonly Member[]): number {
+    const slack = this.#context.options.backlogSlackMs * HLC_PER_MS
+    const cuts = silent.map((member) => this.#cutOf(member)).sort((one, other) => one - other)
+    let largest = 0
+    let size = 0
+    for (const [at, cut] of cuts.entries()) {
+      size = cut - (cuts[at - 1] ?? cut) > slack ? 1 : size + 1
+      largest = Math.max(largest, size)
+    }
+    return largest
+  }
+
+  #cutOf({ heartbeat }: Member): number {
+    return this.#context.state.coverage.versionVector.get(heartbeat.origin)
+  }
+}
