@@ -319,8 +319,8 @@ const BUGS: readonly Mutant[] = [
     text: 'A full node drops the few stubs and tombstones that it spares for an absent member.',
     scenario: 'full-nodes',
     file: BACKLOG,
-    find: 'fitsAsStubs || fitsReserve',
-    replace: 'fitsAsStubs',
+    find: 'if (fitsReserve)',
+    replace: 'if (false)',
   },
   {
     id: 'outnumbered-node-drops',
@@ -329,8 +329,8 @@ const BUGS: readonly Mutant[] = [
     text: 'A full node that is cut off from most members drops what it spares for them.',
     scenario: 'full-nodes',
     file: BACKLOG,
-    find: '!this.absent.outnumberThisNode',
-    replace: 'true',
+    find: 'hasHeldTouch && this.absent.outnumberThisNode',
+    replace: 'false',
   },
   {
     id: 'touch-beats-absence',
@@ -400,8 +400,8 @@ const BUGS: readonly Mutant[] = [
     countedBy: 'I34 delay',
     text: 'A full node refuses writes instead of collecting the keys that it spares for a dead member.',
     file: BACKLOG,
-    find: 'fitsAsStubs || fitsReserve',
-    replace: 'true',
+    find: 'if (fitsAsStubs)',
+    replace: 'if (true)',
   },
   {
     id: 'backlog-blocks-transfer',

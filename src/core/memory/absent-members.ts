@@ -1,6 +1,6 @@
 /**
- * The members for which a node spares garbage. Everything here follows from the members and the version vector, which the
- * log restores, so a restart changes no verdict.
+ * The members for which a node spares garbage. The log restores the members and the version vector, and a node that starts
+ * counts as returning, so a restart ends no protection.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -10,9 +10,28 @@ import { nameOf } from '../model/origin.ts'
 
 export class AbsentMembers {
   readonly #context: ReplicaContext
+  /** This node has lost half of the members, or has started, and has not caught up with the present ones since. */
+  #isReturning = true
 
   constructor(context: ReplicaContext) {
     this.#context = context
+  }
+
+  /** Called with each heartbeat. */
+  follow(): void {
+    const { present, silent } = this.#running
+    const hasLostHalf = this.#largestLossOf(silent) > present.length
+    if (hasLostHalf || this.#context.membership.forgetting.minority.missesMembers) this.#isReturning = true
+    else this.#isReturning &&= this.outnumberThisNode
+  }
+
+  get #running(): { readonly present: Member[]; readonly silent: Member[] } {
+    const members = [...this.#context.membership.members.values()]
+    const running = members.filter(({ status, heartbeat }) => status !== 'left' && !heartbeat.joining)
+    return {
+      present: running.filter(({ status }) => isPresent(status)),
+      silent: running.filter(({ status }) => !isPresent(status)),
+    }
   }
 
   /** The members whose writes of the last `backlogKeepMs` this node lacks. An early collection does not wait for them. */
@@ -33,16 +52,14 @@ export class AbsentMembers {
    */
   get outnumberThisNode(): boolean {
     const { membership, effects, options } = this.#context
-    const { members, forgetting } = membership
-    if (forgetting.minority.missesMembers) return true
-    const running = [...members.values()].filter(({ status, heartbeat }) => status !== 'left' && !heartbeat.joining)
-    const present = running.filter(({ status }) => isPresent(status))
-    const silent = running.filter(({ status }) => !isPresent(status))
+    if (membership.forgetting.minority.missesMembers) return true
+    const { present, silent } = this.#running
     // Of the members that return together, the idle ones seem caught up first.
     const healthyLagMsMax = Math.max(options.backlogKeepMs, options.backlogSlackMs)
-    if (present.some((member) => this.#lagsBy(healthyLagMsMax, member))) return true
+    const caughtUp = present.filter((member) => !this.#lagsBy(healthyLagMsMax, member))
+    if (this.#isReturning && caughtUp.length < present.length) return true
     // A member that has restarted meanwhile may have touches of its previous run, which only its view shows.
-    const ownSide = present.filter(({ heartbeat }) => heartbeat.viewHash === effects.heartbeat.viewHash)
+    const ownSide = caughtUp.filter(({ heartbeat }) => heartbeat.viewHash === effects.heartbeat.viewHash)
     const lostCount = this.#largestLossOf(silent) + present.length - ownSide.length
     return lostCount > ownSide.length
   }

@@ -4,15 +4,18 @@
  */
 
 import { mayBecomeStub } from '../model/collection.ts'
-import { isHiddenKey, isShardKey } from '../model/hidden-key.ts'
+import { HIDDEN, isHiddenKey, isShardKey } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import { RESERVED_PREFIX } from '../model/key.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import { isEvictableRow } from '../store/collection-queues.ts'
 import type { RowObserver, RowState } from '../store/row-observer.ts'
 import type { Store } from '../store/store.ts'
+import { keyBytesOf } from '../store/table/key-bytes.ts'
 import { RowSet } from '../store/table/row-set.ts'
 import { livingBytesAt } from './eviction-order.ts'
 
+const INTERNAL_PREFIXES = [HIDDEN, RESERVED_PREFIX].map(keyBytesOf)
 /** A shorter lifetime is a way to end a value, and says nothing about the rate at which values are created. */
 const LIFETIME_MS_MIN = 1_000
 
@@ -62,10 +65,17 @@ export class ExpiringValues implements RowObserver {
     const { records } = this.#store
     const bytes = livingBytesAt(this.#store, row)
     const lifetimeMs = Math.max(LIFETIME_MS_MIN, records.expiryAt(row) - unixMsFromHlc(records.timeAt(row)))
-    const freeableBytes = mayBecomeStub(records.keyAt(row)) ? records.valueLengthAt(row) : 0
+    const freeableBytes = this.#mayBecomeStub(row) ? records.valueLengthAt(row) : 0
     this.bytes += sign * bytes
     this.stubBytes += sign * (bytes - freeableBytes)
     this.turnoverBytes += sign * Math.round((bytes * this.#options.backlogKeepMs) / lifetimeMs)
+  }
+
+  /** This runs for every expiring write, so it decodes only the keys that might be internal. */
+  #mayBecomeStub(row: number): boolean {
+    const { records } = this.#store
+    const mayBeInternal = INTERNAL_PREFIXES.some((prefix) => records.keyStartsWith(row, prefix))
+    return !mayBeInternal || mayBecomeStub(records.keyAt(row))
   }
 
   /** Nodes themselves touch the shards of a counter, to align the expiries that concurrent increments have set. */

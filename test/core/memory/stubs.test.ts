@@ -56,6 +56,7 @@ function runShort(...side: readonly [ReplicaBench, ...ReplicaBench[]]): void {
 function cutOff(keys: readonly string[], valueBytes: number, options: Partial<ReplicaOptions> = {}) {
   const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { ...OPTIONS, ...options } })
   a.writeAll(keys.map((key) => put(key, valueBytes, TTL_MS)))
+  renew(a, keys.slice(-1), TTL_MS)
   runHeartbeats(2, a, b, c)
   separate([a, b], [c])
   runHeartbeats(SLACK_HEARTBEATS, a, b)
@@ -89,6 +90,21 @@ describe('the rule `stub`', () => {
     expect(stubsOf(a).map(({ key }) => key)).toEqual(LARGE)
     expect(a.replica.store.backlogBytes).toBeLessThan(LARGE.length * 140)
     expect(refusalOf(a, put('new', 15_000))).toBeUndefined()
+  })
+
+  it('charges an open scan nothing for the stubs', () => {
+    const { a, b } = cutOff(LARGE, 1_000)
+    runHeartbeats(2 * KEEP_HEARTBEATS, a, b)
+    fill(a, 'data')
+    const { store, values } = a.replica
+    const options = { range: {}, reverse: false, tombstones: false, atMs: a.wallMs }
+    const scan = store.scanSnapshots.open(
+      (range, visit, skip) => values.visible.walk(range, false, visit, skip),
+      options,
+    )
+    scan.next({ limit: 1, bytesMax: 1_000 }, a.monoMs)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    expect([store.stubCount, scan.keysKept]).toEqual([LARGE.length, 0])
   })
 
   it('restores the values that the absent member has renewed', () => {
@@ -261,6 +277,7 @@ describe('the rule `outnumbered`', () => {
   function fleet(size: number): [ReplicaBench, ...ReplicaBench[]] {
     const [first, ...others] = cluster(['n', ...keysOf('n', size - 1)] as const, { replica: OPTIONS })
     first.writeAll(SMALL.map((key) => put(key, 10, 30_000)))
+    renew(first, SMALL.slice(-1), 30_000)
     runHeartbeats(2, first, ...others)
     return [first, ...others]
   }
