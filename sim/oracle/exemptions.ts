@@ -33,7 +33,7 @@ const TEXTS = {
   deathAfterDisturbance:
     'a running node is declared dead, because it, its accuser or the way between them was just disturbed',
   coreNeverMet:
-    'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
+    'the connected nodes need not agree, because they are new and lack a majority of the seeds, or no seed, address or founder links them',
   strandedByProgram:
     'nodes without a link need not agree, because a program has removed the hubs or seeds through which they would meet',
   lineTooSlow: 'the time limits of a node are not checked, because its line is too slow for probes',

@@ -39,9 +39,12 @@ class Cluster {
     return this
   }
 
-  step(name: string, input: object, sparedBytes = 0): this {
+  step(name: string, input: object, sparedBytes = 0, hasHeldTouch = true): this {
     const memory = { limits: { smallest: { bytes: LIMIT_BYTES } } }
-    const node = { name, host: { replica: { origin: runOf(name), memory, store: { sparedBytes } } } } as SimNode
+    const node = {
+      name,
+      host: { replica: { origin: runOf(name), memory, store: { sparedBytes, hasHeldTouch } } },
+    } as SimNode
     this.circumstances.stepped(node, input as Input, this.#nowMs)
     return this
   }
@@ -154,10 +157,10 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
 })
 
 describe('a node that is short of memory', () => {
-  function mayDrop(node: string, sparedBytes: number): boolean {
+  function mayDrop(node: string, sparedBytes: number, hasHeldTouch = true): boolean {
     const partition: Step = { kind: 'partition', atMs: CUT_MS, forMs: 60_000, parts: [['a', 'b'], ['c']] }
     const cluster = new Cluster('abc', { steps: [partition] }).talk(5_000, 'ab')
-    return cluster.step(node, { kind: 'tick' }, sparedBytes).circumstances.mayDropSpared(node)
+    return cluster.step(node, { kind: 'tick' }, sparedBytes, hasHeldTouch).circumstances.mayDropSpared(node)
   }
 
   it('must keep what fits its reserve', () => {
@@ -166,6 +169,10 @@ describe('a node that is short of memory', () => {
 
   it('may drop more than that on the larger side', () => {
     expect(mayDrop('a', LIMIT_BYTES / 2)).toBe(true)
+  })
+
+  it('may drop more than that if it has stored no touch', () => {
+    expect(mayDrop('c', LIMIT_BYTES / 2, false)).toBe(true)
   })
 
   it('must keep everything on the smaller side', () => {

@@ -77,6 +77,15 @@ const RUNS: Readonly<Record<string, PastRun>> = {
       { kind: 'put', atMs: 10_000, client: 'c3', key: 'k1', value: 'v1' },
     ],
   },
+  'I3: new nodes that include only one of two seeds found no cluster': {
+    needs: 'coreNeverMet',
+    seed: 1,
+    nodes: 3,
+    clients: 1,
+    lengthMs: 4000,
+    core: { nodes: ['n2', 'n3'], links: [['n2', 'n3']] },
+    steps: [{ kind: 'partition', atMs: 0, forMs: 4000, parts: [['n1'], ['n2', 'n3']] }],
+  },
   'I3: a node that a seed refused while it was joining needs a seed to finish': {
     needs: 'coreNeverMet',
     seed: 1,
