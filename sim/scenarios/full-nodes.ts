@@ -39,6 +39,8 @@ export const fullNodes: StoryFamily = {
       ...stayAt(names, LOGIN_MS - 500),
       ...keys.map((key, at) => put('n1', key, LOGIN_MS + 10 * at, length, LIFETIME_MS)),
       put('n1', 'profile', LOGIN_MS, 20),
+      // Only a node that has stored a touch keeps more than its reserve.
+      ...touches('n1', ['session/1'], LOGIN_MS + 2_000, LIFETIME_MS - 2_000),
       { kind: 'partition', atMs: CUT_MS, forMs: healMs - CUT_MS, parts },
       put(renewer, 'profile', CUT_MS + 500, 20),
       ...['profile', 'session/0'].map((key) => deletion(fullNode, key, CUT_MS + 1_500)),
