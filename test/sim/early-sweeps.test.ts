@@ -12,7 +12,7 @@ const TOUCH = { origin: 'b/1/0/aaaaaaaaaa', time: 10 }
 function isExempt({ isForgotten = true, isEarly = true, hasTouch = false }): boolean {
   const { replica, origin } = ReplicaBench.ready('a')
   if (isForgotten) replica.membership.forgottenRuns.add(TOUCH.origin)
-  if (isEarly) vi.spyOn(replica.memory.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
+  if (isEarly) vi.spyOn(replica.garbage.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
   if (hasTouch) replica.coverage.noteWrite(TOUCH.origin, TOUCH.time)
   const floors = new FloorsRaised()
   const sweep = liveEntry(shardPrefixOf('k', ''), 30, origin, new Uint8Array(), 0, REMOVED)
@@ -36,7 +36,7 @@ describe('an early sweep by a node that lacks the touch of a current member', ()
     const bench = ReplicaBench.ready('a', { replica: { memoryBytesMax: 100_000 } })
     const { replica, origin } = bench
     bench.write('data', 'x'.repeat(dataBytes))
-    vi.spyOn(replica.memory.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
+    vi.spyOn(replica.garbage.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
     const floors = new FloorsRaised()
     const sweep = liveEntry(shardPrefixOf('k', ''), 30, origin, new Uint8Array(), 0, REMOVED)
     vi.spyOn(floors.circumstances, 'mayDropSpared').mockReturnValue(exceedsReserve)

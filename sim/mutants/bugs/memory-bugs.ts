@@ -409,7 +409,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I3',
     text: 'Exhausted nodes keep their expired values for each other, and never catch up.',
     file: BACKLOG,
-    find: ' + this.#parts.blockedBytes()',
+    find: ' + this.#memory().blockedBytes',
     replace: '',
   },
   {

@@ -36,8 +36,8 @@ export class HistoryBudget {
 
   /** The rule `oldest`. Half of the free memory stays for the backlog. */
   get bytes(): number {
-    const { limits, backlog } = this.#memory
-    const freeBytes = limits.smallest.bytes - (backlog.dataBytes - this.#rows.livingBytes)
+    const { limits, dataBytes } = this.#memory
+    const freeBytes = limits.smallest.bytes - (dataBytes - this.#rows.livingBytes)
     return Math.max(FLOOR_SHARE * this.#limitBytes, Math.min(LIVING_SHARE * this.#limitBytes, freeBytes / 2))
   }
 

@@ -9,6 +9,7 @@ import { invariant } from '../errors.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
 import type { SeedTally } from '../membership/seed-table.ts'
 import type { VolatileRuns } from '../membership/volatile-runs.ts'
+import type { Garbage } from '../memory/garbage.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { type OriginId, parseOrigin } from '../model/origin.ts'
@@ -59,6 +60,7 @@ interface Parts {
   readonly revocationExchange: RevocationExchange
   readonly salvageRecovery: SalvageRecovery
   readonly identity: Identity
+  readonly garbage: Garbage
   readonly memory: MemoryGuard
   readonly voting: Voting
   readonly volatileRuns: VolatileRuns
@@ -200,7 +202,7 @@ export class Startup {
     identity.startRun(Math.max(former?.run ?? 0, forgotten?.run ?? 0) + 1, now)
     for (const fact of salvagedEntries.memberRecords.splice(0)) effects.append(fact)
     // A backup of another node, or the log of an older version, has no cuts for the runs that have ended.
-    membership.forgetting.endedCuts.noteCopy(state.coverage.versionVector.toEntries())
+    this.#parts.garbage.cuts.ended.noteCopy(state.coverage.versionVector.toEntries())
     this.ensureFounders()
     voting.election.start(now)
   }

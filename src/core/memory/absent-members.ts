@@ -10,7 +10,7 @@ import { nameOf } from '../model/origin.ts'
 
 export class AbsentMembers {
   readonly #context: ReplicaContext
-  /** This node has lost half of the members, or has started, and has not caught up with the present ones since. */
+  /** Set at a start and when half of the members are lost. Cleared once this node has caught up with all present members. */
   #isReturning = true
 
   constructor(context: ReplicaContext) {

@@ -9,6 +9,7 @@ import { type Collection, collectionUpTo, isSpared } from '../model/collection.t
 import { collectableFrom, type Entry, isNeverVisible } from '../model/entry.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { AbsentMembers } from './absent-members.ts'
+import type { Cuts } from './cuts.ts'
 
 const LOGGED_EVERY_MS = 10 * 60_000
 const WARNING =
@@ -18,6 +19,7 @@ const WARNING =
 
 export class DroppedValues {
   readonly #context: ReplicaContext
+  readonly #cuts: Cuts
   readonly #absentMembers: AbsentMembers
   /** What a collection would spare for the absent members. */
   #sparing: Collection = collectionUpTo(0)
@@ -26,20 +28,20 @@ export class DroppedValues {
   #count = 0
   #loggedMs = Number.NEGATIVE_INFINITY
 
-  constructor(context: ReplicaContext, absentMembers: AbsentMembers) {
+  constructor(context: ReplicaContext, cuts: Cuts, absentMembers: AbsentMembers) {
     this.#context = context
+    this.#cuts = cuts
     this.#absentMembers = absentMembers
   }
 
   /** Called before each collection. Notes which members are absent. */
   follow(): void {
-    const { membership, state, options } = this.#context
-    const { missedCuts, endedCuts } = membership.forgetting
+    const { state, options } = this.#context
     // An early collection stays below this time.
     const keptFrom = state.clock.last - options.backlogKeepMs * HLC_PER_MS
     const lagging = this.#absentMembers.lagging.map(({ heartbeat }) => heartbeat.origin)
-    const ended = endedCuts.times().filter((cut) => cut < keptFrom)
-    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...missedCuts.cuts]
+    const ended = this.#cuts.ended.times().filter((cut) => cut < keptFrom)
+    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...this.#cuts.missed.cuts]
     this.#sparing = { floor: 0, cuts, slack: options.backlogSlackMs * HLC_PER_MS }
     this.#absent = this.#absentMembers.names
   }

@@ -14,11 +14,11 @@ import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Input, Now } from '../protocol/step.ts'
-import type { TombstoneCollector } from '../state/tombstone-collector.ts'
 import type { MergedValues } from '../values/merged-values.ts'
-import { BACKLOG_SHARE, type BacklogGuard } from './backlog-guard.ts'
+import { BACKLOG_SHARE } from './backlog-guard.ts'
 import { EvictionOrder } from './eviction-order.ts'
 import { EvictionWrites } from './eviction-writes.ts'
+import type { Garbage } from './garbage.ts'
 import type { MemoryLimits } from './memory-limits.ts'
 import type { TransferRoom } from './transfer-room.ts'
 
@@ -42,9 +42,9 @@ const UNPAID_SHARE_MAX = 1 / 32
 const BYTES_PER_VISIT = 7
 
 export interface EvictionParts {
-  readonly memory: { readonly limits: MemoryLimits; readonly backlog: BacklogGuard; readonly transfers: TransferRoom }
+  readonly memory: { readonly limits: MemoryLimits; readonly transfers: TransferRoom }
   readonly values: MergedValues
-  readonly collector: TombstoneCollector
+  readonly garbage: Garbage
   writes(): { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
   mayWrite(isForClient: boolean): boolean
 }
@@ -81,7 +81,7 @@ export class Eviction {
   /** The memory that eviction can free for a write. */
   get reclaimableBytes(): number {
     // While the clock is wrong, only a write retries eviction, so garbage may have become collectable meanwhile.
-    return this.#isStuck && !this.#parts.memory.backlog.canCollectCache ? 0 : this.cacheBytes
+    return this.#isStuck && !this.#parts.garbage.backlog.canCollectCache ? 0 : this.cacheBytes
   }
 
   /** Whether the merge of a pull has fallen behind the writes whose evictions it delays. */
@@ -126,7 +126,7 @@ export class Eviction {
     for (let visits = 0; visits < (this.#isAbove(FULL_SHARE) ? visitsMax : options.sliceEntriesMax);) {
       const visited = this.#collect(now) || this.#evict(now)
       if (visited === 0) {
-        this.#isStuck = this.#isAbove(1) && !this.#parts.memory.backlog.canCollectCache
+        this.#isStuck = this.#isAbove(1) && !this.#parts.garbage.backlog.canCollectCache
         return
       }
       visits += visited
@@ -138,7 +138,8 @@ export class Eviction {
   #collect(now: Now): number {
     const { state } = this.#context
     const { store } = state
-    const { collector, writes } = this.#parts
+    const { garbage, writes } = this.#parts
+    const { collector } = garbage
     const isFull = this.#isAbove(FULL_SHARE)
     if (!isFull && !this.#isEvicting) return 0
     const changesBefore = store.changes
@@ -159,12 +160,12 @@ export class Eviction {
 
   #nextCollection(): Collection | undefined {
     const { state, linked } = this.#context
-    const { backlog, transfers } = this.#parts.memory
+    const { transfers } = this.#parts.memory
     const bytes = this.#bytesAfterEviction
     if (state.store.cacheGarbageBytes === 0 || bytes <= FULL_SHARE * this.#limitBytes) return undefined
     // Above the limit, transfers have priority: they need that memory to stay atomic for the keys outside the cache.
     const hasRoomForRecent = bytes + transfers.usedBytes - transfers.chargedBytes <= RECENT_SHARE * this.#limitBytes
-    return backlog.oldestOfCache(linked.size === 0 || !hasRoomForRecent)
+    return this.#parts.garbage.backlog.oldestOfCache(linked.size === 0 || !hasRoomForRecent)
   }
 
   /** The memory use after the pending evictions. Garbage is not collected to free memory that they will free anyway. */
@@ -215,7 +216,7 @@ export class Eviction {
    */
   get #keptGarbageBytes(): number {
     const { state } = this.#context
-    if (this.#parts.memory.backlog.canCollectCache) return 0
+    if (this.#parts.garbage.backlog.canCollectCache) return 0
     const gapBytes = (FULL_SHARE - IDLE_SHARE) * this.#limitBytes
     return Math.max(0, Math.min(state.store.cacheGarbageBytes, BACKLOG_SHARE * this.#limitBytes) - gapBytes)
   }

@@ -7,6 +7,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
 import type { Entry } from '../model/entry.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
+import type { VectorEntries } from '../model/version-vector.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
@@ -36,6 +37,8 @@ export interface Source {
 }
 
 export interface MergeEvents {
+  /** A commit is about to add these claims to the version vector. */
+  copying(claims: VectorEntries): void
   /** A merge needs another slice. */
   continued(): void
   /** The store has merged all `count` entries of a commit. */
@@ -82,7 +85,7 @@ export class Commits {
       isCurrent(origin) && membership.members.get(nameOf(origin))?.status === 'alive'
     for (const entry of last) staged.push(entry)
     const newClaims = claims.versionVector.filter(([origin, time]) => time > state.coverage.latestWrites.get(origin))
-    membership.forgetting.endedCuts.noteCopy(newClaims)
+    this.#events.copying(newClaims)
     effects.append({ kind: 'commit', exchange, entries: last, ...state.coverage.claimsToLog(claims, isLive) })
     state.commit(staged, run.origin, senderLacks)
     for (const [, time] of claims.versionVector) state.clock.observe(time, now.wallMs)

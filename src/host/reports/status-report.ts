@@ -102,7 +102,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     keyHistory: replica.history.report,
     slowLinks: replica.slowLinks.reports,
     catchUps: replica.catchUps(now),
-    outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),
+    outOfSync: members.outOfSync(replica.garbage.backlog.outOfSyncFloor, replica.coverage.versionVector),
   }
 }
 

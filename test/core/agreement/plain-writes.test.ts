@@ -14,7 +14,7 @@ function heal(...nodes: readonly ReplicaBench[]): void {
 
 /** Runs heartbeats until `collector` alone has collected the garbage of the key. */
 function collectAt(collector: ReplicaBench, ...others: readonly ReplicaBench[]): void {
-  for (const { replica } of others) vi.spyOn(replica.memory, 'collect').mockReturnValue()
+  for (const { replica } of others) vi.spyOn(replica.garbage.collector, 'raiseFloor').mockReturnValue()
   runHeartbeats(12, collector, ...others)
   expect(collector.replica.store.held('k')).toBeUndefined()
   for (const node of others) expect(node.replica.store.held('k')).toBeDefined()

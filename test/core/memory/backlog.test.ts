@@ -183,7 +183,7 @@ describe('the rule `clocks`', () => {
     for (let second = 0; second < 40; second++) {
       b.write(`k${second}`)
       runHeartbeats(1, a, b)
-      const floor = a.replica.memory.backlog.overdueGarbage()?.floor
+      const floor = a.replica.garbage.backlog.overdueGarbage()?.floor
       if (floor !== undefined) agesMs.push((b.replica.state.clock.last - floor) / HLC_PER_MS)
     }
     expect(agesMs.length).toBeGreaterThan(0)
@@ -242,7 +242,7 @@ describe('the rule `spare`', () => {
     a.write('known')
     const cutsLater = () => {
       runHeartbeats(KEEP_HEARTBEATS, a, b)
-      return a.replica.memory.backlog.overdueGarbage()?.cuts
+      return a.replica.garbage.backlog.overdueGarbage()?.cuts
     }
     const cuts = cutsLater()
     expect(cuts?.length).toBeGreaterThan(0)

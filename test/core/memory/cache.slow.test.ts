@@ -204,7 +204,7 @@ describe('the rule `apart`', () => {
     a.writeAll([put('visit', 1, 100), put('cache/visit', 1, 100)])
     const visits = entriesOf(a).filter(({ key }) => key.endsWith('visit'))
     runAlone(KEEP_HEARTBEATS, a)
-    const omits = a.replica.memory.backlog.omissionFor('b', b.replica.coverage.versionVector)
+    const omits = a.replica.garbage.backlog.omissionFor('b', b.replica.coverage.versionVector)
     expect(visits.filter(omits).map(({ key }) => key)).toEqual(['cache/visit'])
   })
 

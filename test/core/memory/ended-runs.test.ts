@@ -26,7 +26,7 @@ const EXPIRED = 2 * KEEP_HEARTBEATS
 /** After this many heartbeats a silent member counts as dead. */
 const OUTAGE = 16
 
-const cutsOf = ({ replica }: ReplicaBench): number[] => replica.membership.forgetting.endedCuts.times()
+const cutsOf = ({ replica }: ReplicaBench): number[] => replica.garbage.cuts.ended.times()
 const deployed = (node: ReplicaBench): ReplicaBench => restarted(node, checkpointOf(node))
 const isCutNote = (record: LogRecord): boolean =>
   record.kind === 'memberNotes' && ['endedCuts', 'arrivals', 'caughtUp'].includes(record.topic)

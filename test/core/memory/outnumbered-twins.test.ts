@@ -18,7 +18,7 @@ describe('an absence', () => {
       expect(refusedIn(second)).toBe(0)
       runHeartbeats(1, a, b)
     }
-    expect(1.4 * a.replica.memory.backlog.dataBytes).toBeLessThan(LIMIT)
+    expect(1.4 * a.replica.garbage.backlog.dataBytes).toBeLessThan(LIMIT)
     isolate(a, b)
     let refused = 0
     for (; second < 1_260; second++) {

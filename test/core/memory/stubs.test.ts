@@ -316,7 +316,7 @@ describe('the rule `outnumbered`', () => {
     const { a, b, c } = outnumbered()
     reunite(c, a, b)
     expect(SMALL.filter((key) => c.read(key) === undefined || a.read(key) === undefined)).toEqual([])
-    expect(c.replica.memory.backlog.absent.outnumberThisNode).toBe(false)
+    expect(c.replica.garbage.backlog.absent.outnumberThisNode).toBe(false)
   })
 
   it('ends for the survivor of two servers when an operator forgets the other', () => {

@@ -125,7 +125,7 @@ it.each([1, 2])('reports the values that were renewed before the peer restarted 
     hub.receive(shop, { kind: 'gossip', updates: [] })
   }
   // As a node of the larger side would, it drops what exceeds its reserve.
-  vi.spyOn(shop.replica.memory.backlog.absent, 'outnumberThisNode', 'get').mockReturnValue(false)
+  vi.spyOn(shop.replica.garbage.backlog.absent, 'outnumberThisNode', 'get').mockReturnValue(false)
   shop.step({ kind: 'setMemoryLimit', bytes: 900 })
   runAlone(20, hub, shop)
   shop.step({ kind: 'setMemoryLimit', bytes: 0 })

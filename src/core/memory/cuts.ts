@@ -1,0 +1,87 @@
+/** Remembers the cuts of runs that are no longer members, across restarts. The cuts of members are in the version vector. */
+
+import type { ReplicaContext } from '../context/replica-context.ts'
+import type { AbsenceObserver } from '../membership/absence-observer.ts'
+import { EndedCuts } from '../membership/ended-cuts.ts'
+import type { Member } from '../membership/member-table.ts'
+import { MissedCuts } from '../membership/missed-cuts.ts'
+import { HLC_PER_MS } from '../model/hybrid-clock.ts'
+import type { OriginId } from '../model/origin.ts'
+import type { LogRecord } from '../protocol/log-record.ts'
+import type { Heartbeat } from '../protocol/message.ts'
+
+export class Cuts implements AbsenceObserver {
+  readonly missed: MissedCuts
+  readonly ended: EndedCuts
+  readonly #context: ReplicaContext
+
+  constructor(context: ReplicaContext) {
+    const { options, membership, state, effects } = context
+    const { forgetting } = membership
+    const slack = options.backlogSlackMs * HLC_PER_MS
+    this.#context = context
+    this.missed = new MissedCuts(effects, slack)
+    this.ended = new EndedCuts({
+      name: options.name,
+      members: membership.members,
+      versionVector: state.coverage.versionVector,
+      effects,
+      slack,
+      lastSignOf: (member) => forgetting.lastSignOf(member),
+      lastSignOfMissed: () => this.missed.lastSign,
+      isMissed: (name) => forgetting.minority.missedRunOf(name) !== undefined,
+    })
+    membership.absenceObserver = this
+  }
+
+  recover(record: LogRecord): void {
+    if (record.kind !== 'memberNotes') return
+    if (record.topic === 'missedCuts') this.missed.recover(record)
+    this.ended.recover(record)
+  }
+
+  /** The records for a checkpoint. */
+  records(): readonly LogRecord[] {
+    return [...this.missed.records(), ...this.ended.records()]
+  }
+
+  noteArrival(member: Member): void {
+    this.ended.noteArrival(member)
+  }
+
+  noteEnd(member: Member, run: OriginId): void {
+    this.ended.noteEnd(member, run)
+  }
+
+  noteHeartbeat(heartbeat: Heartbeat, former: Heartbeat): void {
+    this.ended.noteHeartbeat(heartbeat, former)
+  }
+
+  noteMissed(members: readonly Member[]): void {
+    const { state, membership } = this.#context
+    this.missed.add(
+      members.map((member) => ({
+        from: state.coverage.versionVector.get(member.heartbeat.origin),
+        to: membership.forgetting.lastSignOf(member),
+      })),
+    )
+  }
+
+  /** Called before each collection. Drops the cuts that nobody needs any more. */
+  settle(stableTime: number | undefined, isNearlyShort: boolean): void {
+    const { run, membership, effects } = this.#context
+    if (!run.isJoining) this.#settleMissed(stableTime)
+    if (!membership.isAlone) this.ended.settle(effects.heartbeat.viewHash, isNearlyShort)
+  }
+
+  #settleMissed(stableTime: number | undefined): void {
+    const { state, membership, effects } = this.#context
+    const { missesMembers, missedRuns } = membership.forgetting.minority
+    const clock = effects.heartbeat.closedTime
+    if (missesMembers && this.missed.isEmpty) {
+      const latestWrite = Math.max(...missedRuns.map((run) => state.coverage.latestWrites.get(run)))
+      this.missed.infer(missedRuns.length, latestWrite, Math.min(state.store.oldestCollectable, clock))
+    }
+    this.missed.settle(missesMembers, stableTime, clock)
+  }
+}
