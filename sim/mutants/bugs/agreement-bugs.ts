@@ -243,7 +243,7 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     id: 'collected-ahead-of-settled',
     rule: 'absent',
     text: 'A node collects beyond the settled time, so that reads write tombstones after a restart.',
-    file: 'src/core/memory/garbage.ts',
+    file: 'src/core/garbage/garbage.ts',
     find: 'Math.min(floor, settledTime)',
     replace: 'floor',
   },

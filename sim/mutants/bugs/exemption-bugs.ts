@@ -303,7 +303,7 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     id: 'floor-by-ignored-boot-clock',
     checker: 'I34',
     text: 'A node collects garbage without keeping it, in a cluster that has ignored a wrong clock at a restart.',
-    file: 'src/core/memory/backlog-guard.ts',
+    file: 'src/core/garbage/backlog-guard.ts',
     find: 'Math.min(oldest.time, this.#latest.time)',
     replace: 'this.#latest.time',
   },

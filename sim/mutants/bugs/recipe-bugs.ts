@@ -3,8 +3,8 @@
 import { RECIPES } from '../../scenarios/recipes/recipes.ts'
 import type { Mutant } from './mutant.ts'
 
-const BACKLOG = 'src/core/memory/backlog-guard.ts'
-const ENDED = 'src/core/membership/ended-cuts.ts'
+const BACKLOG = 'src/core/garbage/backlog-guard.ts'
+const ENDED = 'src/core/garbage/ended-cuts.ts'
 
 export const RECIPE_BUGS: readonly Mutant[] = RECIPES.map(({ name }) => ({
   id: `sampled-cuts-in-${name}`,

@@ -12,7 +12,7 @@ export const RETURN_BUGS: readonly Mutant[] = [
     scenario: OUTAGES,
     text: 'A node that is cut off collects expired values that the members which it misses have renewed.',
     rule: 'missed',
-    file: 'src/core/memory/garbage.ts',
+    file: 'src/core/garbage/garbage.ts',
     find: 'this.backlog.stableCollection(stableFloor)',
     replace: '{ floor: stableFloor, cuts: [], slack: 0 }',
   },

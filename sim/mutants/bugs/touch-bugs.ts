@@ -41,7 +41,7 @@ export const TOUCH_BUGS: readonly Mutant[] = [
     checker: 'I7',
     scenario: 'late-touches',
     text: 'A node collects an expired value while a touch may still prolong it.',
-    file: 'src/core/state/tombstone-collector.ts',
+    file: 'src/core/garbage/tombstone-collector.ts',
     find: 'store.touchedCount === 0 ? stable : Math.min(stable, confirm())',
     replace: 'stable',
   },

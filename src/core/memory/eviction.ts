@@ -10,15 +10,15 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { invariant } from '../errors.ts'
+import { BACKLOG_SHARE } from '../garbage/backlog-guard.ts'
+import type { Garbage } from '../garbage/garbage.ts'
 import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Input, Now } from '../protocol/step.ts'
 import type { MergedValues } from '../values/merged-values.ts'
-import { BACKLOG_SHARE } from './backlog-guard.ts'
 import { EvictionOrder } from './eviction-order.ts'
 import { EvictionWrites } from './eviction-writes.ts'
-import type { Garbage } from './garbage.ts'
 import type { MemoryLimits } from './memory-limits.ts'
 import type { TransferRoom } from './transfer-room.ts'
 

@@ -4,12 +4,12 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import type { LostRenewals } from '../garbage/lost-renewals.ts'
 import type { Staging } from '../memory/staging.ts'
 import type { Shortage } from '../memory/transfer-room.ts'
 import { collectableFrom, type Entry, encodedSize } from '../model/entry.ts'
 import { batchesOf } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
-import type { LostRenewals } from './lost-renewals.ts'
 
 export class Removals {
   /**

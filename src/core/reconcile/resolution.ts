@@ -5,6 +5,7 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import { LostRenewals, mayHaveEndedUnrenewed } from '../garbage/lost-renewals.ts'
 import type { Staging } from '../memory/staging.ts'
 import { isEvictable } from '../model/cache-keys.ts'
 import {
@@ -25,7 +26,6 @@ import { overtakes } from '../state/overtaken-writes.ts'
 import { isRemovedBy, removalOf } from '../store/staged-removals.ts'
 import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
-import { LostRenewals, mayHaveEndedUnrenewed } from './lost-renewals.ts'
 import { Removals } from './removals.ts'
 import { resolveKey } from './resolve-key.ts'
 

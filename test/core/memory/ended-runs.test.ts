@@ -1,7 +1,7 @@
 /** The rule `ended` in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { ENDED_CUTS_MAX, OPTIONAL_CUTS_MAX } from '../../../src/core/membership/ended-cuts.ts'
+import { ENDED_CUTS_MAX, OPTIONAL_CUTS_MAX } from '../../../src/core/garbage/ended-cuts.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'

@@ -1,8 +1,8 @@
 /** A node reports the renewed values that a returning node ends, and no ordinary delete. */
 
 import { describe, expect, it, vi } from 'vitest'
+import { LOST_RENEWALS_TEXT } from '../../../src/core/garbage/lost-renewals.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
-import { LOST_RENEWALS_TEXT } from '../../../src/core/reconcile/lost-renewals.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
 import { bringBack, checkpointOf, heldKeysOf, keysOf, put, restarted, TINY_BACKLOG } from '../memory/short-memory.ts'
 import {

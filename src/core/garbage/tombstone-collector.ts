@@ -2,16 +2,16 @@
  * Expires values and collects garbage, in slices, since a hundred thousand entries may be due at the same time. An
  * expired value first *lapses*: it is removed from the counts, and watchers are notified. Tombstones and expired values
  * are dropped once the stable time shows that they are on the disk of every member. The collection floor records how
- * far collection has progressed. A backlog above its budget is collected earlier; see `memory/backlog-guard.ts`.
+ * far collection has progressed. A backlog above its budget is collected earlier; see `backlog-guard.ts`.
  */
 
 import type { Collection } from '../model/collection.ts'
 import type { Now } from '../protocol/step.ts'
+import { ConfirmedStableTime } from '../state/confirmed-stable-time.ts'
+import type { Effects } from '../state/effects.ts'
+import type { ReplicaState } from '../state/replica-state.ts'
+import { SlicePace } from '../state/slice-pace.ts'
 import type { OnDrop } from '../store/store.ts'
-import { ConfirmedStableTime } from './confirmed-stable-time.ts'
-import type { Effects } from './effects.ts'
-import type { ReplicaState } from './replica-state.ts'
-import { SlicePace } from './slice-pace.ts'
 
 export class TombstoneCollector {
   readonly counters = {

@@ -4,13 +4,13 @@
  * such a touch has shared this node's view. Only a few cuts wait for members that stay absent. All times are HLC.
  */
 
+import { isPresent, type Member, type MemberTable } from '../membership/member-table.ts'
 import { aheadByOf, nameOf, type OriginId } from '../model/origin.ts'
 import type { VectorEntries, VersionVector } from '../model/version-vector.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
 import { Arrivals } from './arrivals.ts'
-import { isPresent, type Member, type MemberTable } from './member-table.ts'
 
 /** Each cut can spare one copy of the data that expires. */
 export const ENDED_CUTS_MAX = 16

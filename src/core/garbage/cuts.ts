@@ -2,13 +2,13 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { AbsenceObserver } from '../membership/absence-observer.ts'
-import { EndedCuts } from '../membership/ended-cuts.ts'
 import type { Member } from '../membership/member-table.ts'
-import { MissedCuts } from '../membership/missed-cuts.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
+import { EndedCuts } from './ended-cuts.ts'
+import { MissedCuts } from './missed-cuts.ts'
 
 export class Cuts implements AbsenceObserver {
   readonly missed: MissedCuts

@@ -2,10 +2,10 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Now } from '../protocol/step.ts'
-import { TombstoneCollector } from '../state/tombstone-collector.ts'
 import { BacklogGuard, type MemoryFacts } from './backlog-guard.ts'
 import { Cuts } from './cuts.ts'
 import { DroppedValues } from './dropped-values.ts'
+import { TombstoneCollector } from './tombstone-collector.ts'
 
 interface Parts {
   memory(): MemoryFacts
