@@ -125,8 +125,8 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
     expect(cluster.mustKeep('c')).toBe(false)
   })
 
-  it('need not keep them if new nodes make its side a majority', () => {
-    expect(cutOff().talk(CUT_MS, 'ab', 'cxy').mustKeep('c')).toBe(false)
+  it('must keep them if new nodes make its side a majority', () => {
+    expect(cutOff().talk(CUT_MS, 'ab', 'cxy').mustKeep('c')).toBe(true)
   })
 
   it('need not keep them if an operator has forgotten a running member', () => {
@@ -141,13 +141,21 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
     expect(cutOff(new Cluster('abc', { steps: [ONE_WAY] })).mustKeep('c')).toBe(false)
   })
 
-  it('need not keep them if its side is a majority', () => {
-    expect(new Cluster('abc').talk(FORGET_AFTER_MS, 'bc').mustKeep('c')).toBe(false)
+  it('need not keep them for a minority while it is short of memory', () => {
+    const { circumstances } = new Cluster('abc').talk(FORGET_AFTER_MS, 'bc')
+    const collector = { node: 'c', atMs: circumstances.nowMs, isShort: true }
+    expect(circumstances.mustKeepFor(writeOf('a', 1.5 * CUT_MS), writeOf('b', CUT_MS / 2) as Entry, collector)).toBe(
+      false,
+    )
   })
 
-  it('need not keep them if the others shut down just before', () => {
+  it('must keep them if its side is a majority', () => {
+    expect(new Cluster('abc').talk(FORGET_AFTER_MS, 'bc').mustKeep('c')).toBe(true)
+  })
+
+  it('must keep them if the others shut down just before', () => {
     const cluster = new Cluster('abc').step('a', { kind: 'shutdown' }).step('b', { kind: 'shutdown' })
-    expect(cutOff(cluster.talk(1_000, 'abc')).mustKeep('c')).toBe(false)
+    expect(cutOff(cluster.talk(1_000, 'abc')).mustKeep('c')).toBe(true)
   })
 
   it('need not keep them if it has lost members on three occasions', () => {

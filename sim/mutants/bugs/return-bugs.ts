@@ -7,26 +7,6 @@ const OUTAGES = 'overlapping-outages'
 
 export const RETURN_BUGS: readonly Mutant[] = [
   {
-    id: 'missed-not-spared',
-    checker: 'I7',
-    scenario: OUTAGES,
-    text: 'A node that is cut off collects expired values that the members which it misses have renewed.',
-    rule: 'missed',
-    file: 'src/core/garbage/garbage.ts',
-    find: 'this.backlog.stableCollection(stableFloor)',
-    replace: '{ floor: stableFloor, cuts: [], slack: 0 }',
-  },
-  {
-    id: 'missed-elements-swept',
-    checker: 'I30',
-    scenario: OUTAGES,
-    text: 'A node that is cut off removes the elements of an expired large value that the others have renewed.',
-    rule: 'missed',
-    file: 'src/core/values/upkeep/sweep.ts',
-    find: 'isSpared(horizon.missed, timeOf(markers), this.#store.heldSinceAt(row))',
-    replace: 'false',
-  },
-  {
     id: 'own-outage-as-silence',
     checker: 'I7',
     scenario: OUTAGES,

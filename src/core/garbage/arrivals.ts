@@ -1,5 +1,5 @@
 /**
- * Part of the rule `ended` of `memory/README.md`: remembers the members that have joined or returned, until they have
+ * Part of the rule `ended`: remembers the members that have joined or returned, until they have
  * shared this node's view. If such a member is absent again, the catch-up with it has broken off. All times are HLC.
  */
 

@@ -173,12 +173,15 @@ export class BacklogGuard {
     return usage.backlogBytes > this.#roomOf(usage)
   }
 
+  get #fitsAsStubs(): boolean {
+    const usage = this.#outsideCache
+    return usage.backlogBytes - this.#context.state.store.sparedValueBytes <= this.#roomOf(usage)
+  }
+
   /** The rule `short`: whether stubs would not end the shortage, and nothing entitles the spared entries to their memory. */
   get #mustDropSpared(): boolean {
-    const { sparedBytes, sparedValueBytes, hasHeldTouch } = this.#context.state.store
-    const usage = this.#outsideCache
-    const fitsAsStubs = usage.backlogBytes - sparedValueBytes <= this.#roomOf(usage)
-    if (fitsAsStubs) return false
+    const { sparedBytes, hasHeldTouch } = this.#context.state.store
+    if (this.#fitsAsStubs) return false
     // The spared entries would stay forever if they kept this node from catching up.
     const isBlocked = this.#memory().blockedBytes > 0
     if (isBlocked && this.#memory().isStuck) return true
@@ -192,19 +195,28 @@ export class BacklogGuard {
 
   /** The rule `stub`. A node that has begun to make stubs continues, because each new beginning revisits all spared keys. */
   #withStubsIfShort(collection: Collection): Collection {
-    const makesStubs = this.#isShort(this.#outsideCache) || this.#context.state.store.stubCount > 0
+    const usage = this.#outsideCache
+    // In a fleet some pod has always just timed out, and whole values would keep its nodes nearly full.
+    const crowdsBudget = this.#cuts.patience.cuts.length > 0 && usage.backlogBytes > this.#budgetOf(usage)
+    const makesStubs = this.#isShort(usage) || crowdsBudget || this.#context.state.store.stubCount > 0
     return makesStubs ? { ...collection, makesStubs } : collection
   }
 
-  /** The rule `missed`: the collection up to a stable time, which does not account for the members that this node misses. */
+  /** The rules `missed` and `patience`: the collection up to a stable time, which does not account for forgotten members. */
   stableCollection(floor: number): Collection {
     const { state, options } = this.#context
-    const cuts = this.#missedCuts
+    const cuts = this.#forgottenCuts
     if (cuts.length === 0) return collectionUpTo(floor)
     // Without early collections, a cache has no other way to drop its garbage.
     const blocksCache = options.backlogBytesMax === 0 && state.store.cacheBacklogBytes > 0 && this.#isShort(state.store)
-    if (blocksCache || this.#mustDropSpared) return collectionUpTo(floor)
+    // The rule `patience` has no reserve, because no command could end its refusals.
+    const mustDrop = this.#cuts.missed.isEmpty ? !this.#fitsAsStubs : this.#mustDropSpared
+    if (blocksCache || mustDrop) return collectionUpTo(floor)
     return this.#withStubsIfShort({ floor, cuts, slack: this.#slack })
+  }
+
+  get #forgottenCuts(): readonly number[] {
+    return [...new Set([...this.#missedCuts, ...this.#cuts.patience.cuts])]
   }
 
   /** Missed members may also have the writes of runs that had ended before. */
@@ -297,7 +309,7 @@ export class BacklogGuard {
    */
   omissionFor(peer: string, seen: Pick<VersionVector, 'get'>): (entry: Entry) => boolean {
     const { state, options, metMembers } = this.#context
-    const omitsStubs = !metMembers.readsStubs(peer)
+    const omitsStubs = !metMembers.isUpgraded(peer)
     const omitsAny = this.#omissionAt(state.earlyFloor, peer, seen)
     const omitsCached = this.#omissionAt(state.cacheFloor, peer, seen)
     return (entry) => {
@@ -320,7 +332,7 @@ export class BacklogGuard {
     // The rule `clocks`: the peer may have arrived after the latest sample.
     const floor = Math.min(this.#latest.time, ...this.#heardClocks(), ...present) - this.#slack
     const absent = cuts.filter((cut) => cut < earlyFloor)
-    const spared = [...absent, ...earlierBy(this.#lookBackOfEntries, absent), ...this.#missedCuts]
+    const spared = [...absent, ...earlierBy(this.#lookBackOfEntries, absent), ...this.#forgottenCuts]
     const omission = { floor, cuts: spared, slack: this.#slack }
     return (entry) =>
       entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
@@ -345,12 +357,12 @@ export class BacklogGuard {
 
   /**
    * The rule `spare` uses two times per member: up to when this node has its writes, and its local stable time. The rules
-   * `ended` and `missed` add their cuts.
+   * `ended`, `missed` and `patience` add their cuts.
    */
   #laggingSince(): number[] {
     const members = [...this.#context.membership.members.values()]
     const received = members.map(({ heartbeat }) => heartbeat.localStableTime).filter((time) => time >= 0)
-    return [...new Set([...this.#writtenUpTo(), ...received, ...this.#missedCuts])]
+    return [...new Set([...this.#writtenUpTo(), ...received, ...this.#forgottenCuts])]
   }
 
   /**

@@ -6,12 +6,14 @@ import type { Member } from '../membership/member-table.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
-import type { Heartbeat } from '../protocol/message.ts'
+import type { Heartbeat, Loss } from '../protocol/message.ts'
 import { EndedCuts } from './ended-cuts.ts'
 import { MissedCuts } from './missed-cuts.ts'
+import { PATIENCE_MS, Patience } from './patience.ts'
 
 export class Cuts implements AbsenceObserver {
   readonly missed: MissedCuts
+  readonly patience: Patience
   readonly ended: EndedCuts
   readonly #context: ReplicaContext
 
@@ -21,6 +23,7 @@ export class Cuts implements AbsenceObserver {
     const slack = options.backlogSlackMs * HLC_PER_MS
     this.#context = context
     this.missed = new MissedCuts(effects, slack)
+    this.patience = new Patience(effects, slack)
     this.ended = new EndedCuts({
       name: options.name,
       members: membership.members,
@@ -37,12 +40,13 @@ export class Cuts implements AbsenceObserver {
   recover(record: LogRecord): void {
     if (record.kind !== 'memberNotes') return
     if (record.topic === 'missedCuts') this.missed.recover(record)
+    if (record.topic === 'patience') this.patience.recover(record)
     this.ended.recover(record)
   }
 
   /** The records for a checkpoint. */
   records(): readonly LogRecord[] {
-    return [...this.missed.records(), ...this.ended.records()]
+    return [...this.missed.records(), ...this.patience.records(), ...this.ended.records()]
   }
 
   noteArrival(member: Member): void {
@@ -58,18 +62,35 @@ export class Cuts implements AbsenceObserver {
   }
 
   noteMissed(members: readonly Member[]): void {
+    this.missed.add(members.map((member) => this.#lossOf(member)))
+  }
+
+  noteForgotten(member: Member): void {
+    const loss = this.#lossOf(member)
+    if (this.#isEarlyTimeout(loss)) this.patience.add([loss])
+  }
+
+  /** The notice of a peer does not say why it has forgotten a member, so half of `forgetAfterMs` counts as a timeout. */
+  #isEarlyTimeout({ to }: Loss): boolean {
+    const { options, state } = this.#context
+    const isImpatient = options.forgetAfterMs > 0 && options.forgetAfterMs < PATIENCE_MS
+    return isImpatient && (state.clock.last - to) / HLC_PER_MS > options.forgetAfterMs / 2
+  }
+
+  #lossOf(member: Member): Loss {
     const { state, membership } = this.#context
-    this.missed.add(
-      members.map((member) => ({
-        from: state.coverage.versionVector.get(member.heartbeat.origin),
-        to: membership.forgetting.lastSignOf(member),
-      })),
-    )
+    const from = state.coverage.versionVector.get(member.heartbeat.origin)
+    return { from, to: membership.forgetting.lastSignOf(member), size: 1 }
+  }
+
+  linked(peer: string): void {
+    if (this.#context.metMembers.isUpgraded(peer)) this.patience.sendTo(peer)
   }
 
   /** Called before each collection. Drops the cuts that nobody needs any more. */
   settle(stableTime: number | undefined, isNearlyShort: boolean): void {
     const { run, membership, effects } = this.#context
+    this.patience.settle(effects.heartbeat.closedTime)
     if (!run.isJoining) this.#settleMissed(stableTime)
     if (!membership.isAlone) this.ended.settle(effects.heartbeat.viewHash, isNearlyShort)
   }

@@ -41,7 +41,8 @@ export class DroppedValues {
     const keptFrom = state.clock.last - options.backlogKeepMs * HLC_PER_MS
     const lagging = this.#absentMembers.lagging.map(({ heartbeat }) => heartbeat.origin)
     const ended = this.#cuts.ended.times().filter((cut) => cut < keptFrom)
-    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...this.#cuts.missed.cuts]
+    const forgotten = [...this.#cuts.missed.cuts, ...this.#cuts.patience.cuts]
+    const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...forgotten]
     this.#sparing = { floor: 0, cuts, slack: options.backlogSlackMs * HLC_PER_MS }
     this.#absent = this.#absentMembers.names
   }

@@ -1,5 +1,5 @@
 /**
- * The rule `ended` of `memory/README.md`: remembers up to when this node had the writes of runs that have ended. Their
+ * The rule `ended`: remembers up to when this node had the writes of runs that have ended. Their
  * later touches may still be on other members, so the keys that existed then are spared until each member that may have
  * such a touch has shared this node's view. Only a few cuts wait for members that stay absent. All times are HLC.
  */

@@ -11,6 +11,8 @@ export interface AbsenceObserver {
   noteEnd(member: Member, run: OriginId): void
   /** This heartbeat is about to advance the version vector. */
   noteHeartbeat(heartbeat: Heartbeat, former: Heartbeat): void
+  /** The member is about to be forgotten, for whatever reason. */
+  noteForgotten(member: Member): void
   /** These members are about to be forgotten without a majority. */
   noteMissed(members: readonly Member[]): void
 }

@@ -39,8 +39,8 @@ export class MetMembers {
     return this.#known.get(name)?.run === heartbeat.origin
   }
 
-  /** Whether a peer can decode stubs. The previous release is treated as if this node had collected them. */
-  readsStubs(name: string): boolean {
+  /** Whether a peer can decode what this release has added, such as stubs. */
+  isUpgraded(name: string): boolean {
     return (this.releaseOf(name) ?? 0) >= RELEASE
   }
 

@@ -1,6 +1,7 @@
 /** A node that returns from a partition without changes of its own changes nothing on the others. */
 
 import { describe, expect, it, vi } from 'vitest'
+import { PATIENCE_MS } from '../../../src/core/garbage/patience.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster } from '../clusters.ts'
@@ -20,6 +21,11 @@ function runApart(count: number, ...sides: readonly (readonly ReplicaBench[])[])
     runHeartbeats(count, ...side)
     for (const node of side) node.sent = []
   }
+}
+
+function outlastPatience(...side: readonly ReplicaBench[]): void {
+  for (const node of side) node.wallMs += PATIENCE_MS
+  runApart(6, side)
 }
 
 function cut(node: ReplicaBench, ...others: readonly ReplicaBench[]): void {
@@ -121,7 +127,7 @@ describe('the rule `missed`', () => {
     for (const node of [c, restarted(c, c.records)]) expect(node.replica.state.earlyFloor).toBe(0)
   })
 
-  it('keeps the garbage of at most two losses, however many members die', () => {
+  it('keeps the garbage of at most two losses for more than three days, however many members die', () => {
     const { c } = cutOff()
     for (const name of ['d', 'e', 'f']) {
       const pod = ReplicaBench.ready(name, { wallMs: c.wallMs, replica: { ...replica, hasSeeds: true } })
@@ -131,11 +137,14 @@ describe('the rule `missed`', () => {
       cut(c, pod)
       runApart(FORGOTTEN, [c])
     }
+    outlastPatience(c)
     expect(heldKeysOf(c)).toEqual(['before f', 'session'])
   })
 
   it('releases the garbage when an operator forgets the others', () => {
     const { c } = cutOff()
+    outlastPatience(c)
+    expect(heldKeysOf(c)).toEqual(['session'])
     for (const name of ['a', 'b']) c.command({ kind: 'forget', name })
     runApart(6, [c])
     expect(heldKeysOf(c)).toEqual([])
@@ -188,7 +197,7 @@ describe('the rule `missed`', () => {
   it('does not apply to a majority', () => {
     const { a, b } = cutOff()
     a.write('session')
-    runApart(6, [a, b])
+    outlastPatience(a, b)
     expect(heldKeysOf(a)).toEqual([])
   })
 

@@ -303,6 +303,8 @@ function memberNotes(vector: Vector): object | undefined {
   if (silences.length > 0) return { kind: 'memberNotes', topic: 'silenceMs', notes: silences }
   const missed = notes(vector, 'missedcuts')
   if (missed.length > 0) return { kind: 'memberNotes', topic: 'missedCuts', notes: missed }
+  const patience = notes(vector, 'patience00')
+  if (patience.length > 0) return { kind: 'memberNotes', topic: 'patience', notes: patience }
   const ended = notes(vector, 'endedcuts0')
   if (ended.length > 0) return { kind: 'memberNotes', topic: 'endedCuts', notes: ended }
   const arrivals = notes(vector, 'arrival000')

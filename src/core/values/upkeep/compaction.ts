@@ -25,8 +25,9 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
   const ended = shards.filter((one) => horizon.hasEnded(one) && !horizon.isAwaited(one, earlyFloor > 0))
   const context = latest?.shard.context
+  const isContextStable = context !== undefined && late === undefined && isStable(context, stable)
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
-  if (latest !== undefined && context !== undefined && late === undefined && isStable(context, stable)) {
+  if (latest !== undefined && isContextStable) {
     const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
     const needless = [...ended, ...own].filter((one) => isNeedless(one, counter))
     for (const one of needless) removeShard(value, one)
@@ -37,7 +38,8 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
     const mayReturn = latest.run !== value.run && !ended.includes(latest)
     if (isDue && !mayReturn) removeShard(value, latest)
   }
-  const mustJoin = late !== undefined || (!isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter)))
+  const hasConcurrentReset = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
+  const mustJoin = late !== undefined || hasConcurrentReset
   if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
   // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return

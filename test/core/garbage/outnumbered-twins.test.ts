@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
+import { bringBack, fill, KEEP_HEARTBEATS, keysOf, put, refusalOf, TINY_BACKLOG } from '../memory/short-memory.ts'
 import { deliverOnce, runHeartbeats } from '../replica-bench.ts'
-import { bringBack, fill, KEEP_HEARTBEATS, keysOf, put, refusalOf, TINY_BACKLOG } from './short-memory.ts'
 
 const LIMIT = 50_000
 const OPTIONS = { ...TINY_BACKLOG, memoryBytesMax: LIMIT }

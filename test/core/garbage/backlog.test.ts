@@ -1,10 +1,9 @@
-/** The rules of the backlog in `src/core/memory/README.md`. */
+/** The rules of the backlog in `src/core/garbage/README.md`. */
 
 import { describe, expect, it } from 'vitest'
 import { HLC_PER_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { Body } from '../../../src/core/protocol/message.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import {
   absentMember,
   bringBack,
@@ -19,7 +18,8 @@ import {
   restarted,
   SLACK_HEARTBEATS,
   TINY_BACKLOG,
-} from './short-memory.ts'
+} from '../memory/short-memory.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const outOfSyncAt = ({ replica }: ReplicaBench): string[] =>
   replica.members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector)

@@ -1,4 +1,4 @@
-/** The rule `ended` in `src/core/memory/README.md`. */
+/** The rule `ended` in `src/core/garbage/README.md`. */
 
 import { describe, expect, it } from 'vitest'
 import { ENDED_CUTS_MAX, OPTIONAL_CUTS_MAX } from '../../../src/core/garbage/ended-cuts.ts'
@@ -6,7 +6,6 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import {
   absentMember,
   bringBack,
@@ -18,7 +17,8 @@ import {
   restarted,
   SLACK_HEARTBEATS,
   TINY_BACKLOG,
-} from './short-memory.ts'
+} from '../memory/short-memory.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const TTL_MS = 9_000
 /** After this many heartbeats a session has expired, and is older than `backlogKeepMs`. */

@@ -1,4 +1,4 @@
-/** The rules `stub`, `reserve` and `outnumbered` of `src/core/memory/README.md`. */
+/** The rules `stub`, `reserve` and `outnumbered` of `src/core/garbage/README.md`. */
 
 import { describe, expect, it } from 'vitest'
 import type { Entry } from '../../../src/core/model/entry.ts'
@@ -6,7 +6,6 @@ import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { PREVIOUS_RELEASE } from '../../../src/core/protocol/release.ts'
 import { cluster, contentHash, runAlone } from '../clusters.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import {
   bringBack,
   checkpointOf,
@@ -20,7 +19,8 @@ import {
   restarted,
   SLACK_HEARTBEATS,
   TINY_BACKLOG,
-} from './short-memory.ts'
+} from '../memory/short-memory.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const OPTIONS = { ...TINY_BACKLOG, memoryBytesMax: 50_000 }
 const TTL_MS = 1_200 * (4 + SLACK_HEARTBEATS)
