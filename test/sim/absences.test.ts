@@ -39,11 +39,11 @@ class Cluster {
     return this
   }
 
-  step(name: string, input: object, sparedBytes = 0, hasHeldTouch = true): this {
+  step(name: string, input: object, sparedBytes = 0, hasHeldRenewal = true): this {
     const memory = { limits: { smallest: { bytes: LIMIT_BYTES } } }
     const node = {
       name,
-      host: { replica: { origin: runOf(name), memory, store: { sparedBytes, hasHeldTouch } } },
+      host: { replica: { origin: runOf(name), memory, store: { sparedBytes, hasHeldRenewal } } },
     } as SimNode
     this.circumstances.stepped(node, input as Input, this.#nowMs)
     return this
@@ -143,7 +143,7 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
 
   it('need not keep them for a minority while it is short of memory', () => {
     const { circumstances } = new Cluster('abc').talk(FORGET_AFTER_MS, 'bc')
-    const collector = { node: 'c', atMs: circumstances.nowMs, isShort: true }
+    const collector = { node: 'c', atMs: circumstances.nowMs, isCrowded: true }
     expect(circumstances.mustKeepFor(writeOf('a', 1.5 * CUT_MS), writeOf('b', CUT_MS / 2) as Entry, collector)).toBe(
       false,
     )
@@ -165,10 +165,10 @@ describe('a node that is cut off for longer than forgetAfterMs', () => {
 })
 
 describe('a node that is short of memory', () => {
-  function mayDrop(node: string, sparedBytes: number, hasHeldTouch = true): boolean {
+  function mayDrop(node: string, sparedBytes: number, hasHeldRenewal = true): boolean {
     const partition: Step = { kind: 'partition', atMs: CUT_MS, forMs: 60_000, parts: [['a', 'b'], ['c']] }
     const cluster = new Cluster('abc', { steps: [partition] }).talk(5_000, 'ab')
-    return cluster.step(node, { kind: 'tick' }, sparedBytes, hasHeldTouch).circumstances.mayDropSpared(node)
+    return cluster.step(node, { kind: 'tick' }, sparedBytes, hasHeldRenewal).circumstances.mayDropSpared(node)
   }
 
   it('must keep what fits its reserve', () => {

@@ -81,7 +81,7 @@ const BUGS: readonly Mutant[] = [
     text: 'A full node that is cut off from most members drops what it spares for them.',
     scenario: 'full-nodes',
     file: BACKLOG,
-    find: 'hasHeldTouch && this.absent.outnumberThisNode',
+    find: 'hasHeldRenewal && this.absent.outnumberThisNode',
     replace: 'false',
   },
   {

@@ -1,6 +1,6 @@
 /**
  * The members for which a node spares garbage. The log restores the members and the version vector, and a node that starts
- * counts as returning, so a restart ends no protection.
+ * counts as returning, so a restart does not end the rule `outnumbered`.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'

@@ -104,6 +104,12 @@ export class BacklogGuard {
     return usage.backlogBytes > NEARLY_SHORT_SHARE * this.#roomOf(usage)
   }
 
+  /** The rule `patience` has no reserve, because no command could end its refusals, and no more than the default budget. */
+  get isPatienceTooCostly(): boolean {
+    const bytesMax = Math.min(this.#roomOf(this.#outsideCache), BACKLOG_SHARE * this.#memory().limitBytes)
+    return this.#context.state.store.sparedBytes > bytesMax
+  }
+
   /** Whether the upkeep may remove more hidden elements before the previous removals are collected. */
   get hasRoomForRemovals(): boolean {
     const { store } = this.#context.state
@@ -180,7 +186,7 @@ export class BacklogGuard {
 
   /** The rule `short`: whether stubs would not end the shortage, and nothing entitles the spared entries to their memory. */
   get #mustDropSpared(): boolean {
-    const { sparedBytes, hasHeldTouch } = this.#context.state.store
+    const { sparedBytes, hasHeldRenewal } = this.#context.state.store
     if (this.#fitsAsStubs) return false
     // The spared entries would stay forever if they kept this node from catching up.
     const isBlocked = this.#memory().blockedBytes > 0
@@ -189,7 +195,7 @@ export class BacklogGuard {
     const fitsReserve = sparedBytes <= RESERVE_SHARE * this.#memory().limitBytes
     if (fitsReserve) return false
     // The rule `outnumbered` protects renewals, so it needs a store that uses them.
-    const keepsAll = hasHeldTouch && this.absent.outnumberThisNode
+    const keepsAll = hasHeldRenewal && this.absent.outnumberThisNode
     return isBlocked || !keepsAll
   }
 
@@ -209,8 +215,7 @@ export class BacklogGuard {
     if (cuts.length === 0) return collectionUpTo(floor)
     // Without early collections, a cache has no other way to drop its garbage.
     const blocksCache = options.backlogBytesMax === 0 && state.store.cacheBacklogBytes > 0 && this.#isShort(state.store)
-    // The rule `patience` has no reserve, because no command could end its refusals.
-    const mustDrop = this.#cuts.missed.isEmpty ? !this.#fitsAsStubs : this.#mustDropSpared
+    const mustDrop = !this.#cuts.missed.isEmpty && this.#mustDropSpared
     if (blocksCache || mustDrop) return collectionUpTo(floor)
     return this.#withStubsIfShort({ floor, cuts, slack: this.#slack })
   }

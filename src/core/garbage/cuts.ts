@@ -6,7 +6,7 @@ import type { Member } from '../membership/member-table.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
-import type { Heartbeat, Loss } from '../protocol/message.ts'
+import type { Heartbeat } from '../protocol/message.ts'
 import { EndedCuts } from './ended-cuts.ts'
 import { MissedCuts } from './missed-cuts.ts'
 import { PATIENCE_MS, Patience } from './patience.ts'
@@ -62,35 +62,39 @@ export class Cuts implements AbsenceObserver {
   }
 
   noteMissed(members: readonly Member[]): void {
-    this.missed.add(members.map((member) => this.#lossOf(member)))
+    this.missed.add(members.map((member) => this.#silenceOf(member)))
   }
 
-  noteForgotten(member: Member): void {
-    const loss = this.#lossOf(member)
-    if (this.#isEarlyTimeout(loss)) this.patience.add([loss])
+  noteTimeout(member: Member): void {
+    if (this.#context.options.forgetAfterMs >= PATIENCE_MS) return
+    const { from, to } = this.#silenceOf(member)
+    // The member may also have the last touches of runs that had ended before.
+    const oldest = Math.min(from, ...this.ended.unconfirmedBy(member))
+    this.addPatience(this.patience.cutsAround([oldest, from, to]), undefined)
   }
 
-  /** The notice of a peer does not say why it has forgotten a member, so half of `forgetAfterMs` counts as a timeout. */
-  #isEarlyTimeout({ to }: Loss): boolean {
-    const { options, state } = this.#context
-    const isImpatient = options.forgetAfterMs > 0 && options.forgetAfterMs < PATIENCE_MS
-    return isImpatient && (state.clock.last - to) / HLC_PER_MS > options.forgetAfterMs / 2
+  /** Passes news on before any notice that its member is forgotten, so that no peer collects in between. */
+  addPatience(cuts: readonly number[], from: string | undefined): void {
+    const { state, linked } = this.#context
+    const isNews = this.patience.add(cuts, state.clock.last)
+    if (isNews) this.sendPatience([...linked].filter((peer) => peer !== from))
   }
 
-  #lossOf(member: Member): Loss {
+  sendPatience(peers: readonly string[]): void {
+    const upgraded = peers.filter((peer) => this.#context.metMembers.isUpgraded(peer))
+    if (upgraded.length > 0) this.patience.sendTo(upgraded)
+  }
+
+  /** This node has the member's writes up to `from`, and knows that it was still running at `to`. */
+  #silenceOf(member: Member): { readonly from: number; readonly to: number } {
     const { state, membership } = this.#context
     const from = state.coverage.versionVector.get(member.heartbeat.origin)
-    return { from, to: membership.forgetting.lastSignOf(member), size: 1 }
-  }
-
-  linked(peer: string): void {
-    if (this.#context.metMembers.isUpgraded(peer)) this.patience.sendTo(peer)
+    return { from, to: membership.forgetting.lastSignOf(member) }
   }
 
   /** Called before each collection. Drops the cuts that nobody needs any more. */
   settle(stableTime: number | undefined, isNearlyShort: boolean): void {
     const { run, membership, effects } = this.#context
-    this.patience.settle(effects.heartbeat.closedTime)
     if (!run.isJoining) this.#settleMissed(stableTime)
     if (!membership.isAlone) this.ended.settle(effects.heartbeat.viewHash, isNearlyShort)
   }

@@ -41,7 +41,9 @@ export class DroppedValues {
     const keptFrom = state.clock.last - options.backlogKeepMs * HLC_PER_MS
     const lagging = this.#absentMembers.lagging.map(({ heartbeat }) => heartbeat.origin)
     const ended = this.#cuts.ended.times().filter((cut) => cut < keptFrom)
-    const forgotten = [...this.#cuts.missed.cuts, ...this.#cuts.patience.cuts]
+    // In a fleet some pod has always just timed out, which matters only if its clients renew values.
+    const timedOut = state.store.hasHeldRenewal ? this.#cuts.patience.allCuts : []
+    const forgotten = [...this.#cuts.missed.cuts, ...timedOut]
     const cuts = [...lagging.map((run) => state.coverage.versionVector.get(run)), ...ended, ...forgotten]
     this.#sparing = { floor: 0, cuts, slack: options.backlogSlackMs * HLC_PER_MS }
     this.#absent = this.#absentMembers.names

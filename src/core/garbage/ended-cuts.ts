@@ -58,6 +58,11 @@ export class EndedCuts {
     return this.#cuts.filter(({ node }) => node === undefined || node !== except).map(({ time }) => time)
   }
 
+  /** The cuts of the runs of which the member may have writes that this node lacks. */
+  unconfirmedBy(member: Member): number[] {
+    return this.#cuts.filter(({ time, confirmedBy }) => time > 0 && !confirmedBy.has(member)).map(({ time }) => time)
+  }
+
   recover(record: MemberNotesRecord): void {
     this.#arrivals.recover(record)
     if (record.topic !== 'endedCuts') return

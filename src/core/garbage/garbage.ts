@@ -1,6 +1,7 @@
 /** Owns garbage collection: it creates the parts, and starts a collection when one is due. `README.md` has the rules. */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import type { LogRecord } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
 import { BacklogGuard, type MemoryFacts } from './backlog-guard.ts'
 import { Cuts } from './cuts.ts'
@@ -33,6 +34,17 @@ export class Garbage {
     this.collector.onDrop = (entry, heldSince) => this.droppedValues.note(entry, heldSince)
   }
 
+  recover(record: LogRecord): void {
+    this.cuts.recover(record)
+    if (record.kind === 'memberNotes' && record.topic === 'renewals') this.#context.state.store.hasHeldRenewal = true
+  }
+
+  /** The records for a checkpoint, which may contain no renewed value any more. */
+  records(): readonly LogRecord[] {
+    const renewals: LogRecord = { kind: 'memberNotes', topic: 'renewals', notes: [['held', 1]] }
+    return [...this.cuts.records(), ...(this.#context.state.store.hasHeldRenewal ? [renewals] : [])]
+  }
+
   /** Called with each heartbeat. Collects up to the stable time, or beyond it if the backlog exceeds its budget. */
   collect(now: Now): void {
     const stableFloor = this.#settle(now)
@@ -51,6 +63,7 @@ export class Garbage {
   #settle(now: Now): number | undefined {
     const stableTime = this.#context.stableTime()
     this.cuts.settle(stableTime, this.backlog.isNearlyShort)
+    this.cuts.patience.settle(this.#context.state.clock.last, this.backlog.isPatienceTooCostly)
     const settledTime = this.#parts.settleUpTo(stableTime, now)
     const floor = this.collector.stableFloor(stableTime, now)
     return floor === undefined ? undefined : Math.min(floor, settledTime)

@@ -5,11 +5,17 @@
  */
 
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
-import type { Loss } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
-import { cutsOf, keptLosses, lossesOf, recordOf } from './losses.ts'
 
-const LOSSES_MAX = 2
+/** Members that fell silent at about the same time. */
+interface Loss {
+  /** This node has their writes up to this time. */
+  readonly from: number
+  /** They were still running at this time, and may have the values written until then. */
+  readonly to: number
+  /** The number of these members. */
+  readonly size: number
+}
 
 export class MissedCuts {
   readonly #effects: Effects
@@ -29,8 +35,9 @@ export class MissedCuts {
     return this.#losses.length === 0
   }
 
+  /** The cuts of a `Collection`. They begin a little earlier, since a touch that shortened an expiry may not have arrived. */
   get cuts(): number[] {
-    return cutsOf(this.#losses, this.#slack)
+    return [...new Set(this.#losses.flatMap(({ from, to }) => [Math.max(0, from - this.#slack), from, to]))]
   }
 
   /** The latest time at which a missed member is known to have run; `-Infinity` without a loss. */
@@ -38,18 +45,23 @@ export class MissedCuts {
     return this.#losses.at(-1)?.to ?? Number.NEGATIVE_INFINITY
   }
 
-  recover(record: MemberNotesRecord): void {
-    this.#losses = lossesOf(record, LOSSES_MAX)
+  recover({ notes }: MemberNotesRecord): void {
+    const numbers = new Map(notes)
+    this.#losses = Array.from({ length: Math.min(2, numbers.get('losses') ?? 0) }, (_, index) => ({
+      from: numbers.get(`from${index}`) ?? 0,
+      to: numbers.get(`to${index}`) ?? 0,
+      size: numbers.get(`size${index}`) ?? 0,
+    }))
   }
 
   /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    return this.isEmpty ? [] : [recordOf('missedCuts', this.#losses)]
+    return this.isEmpty ? [] : [this.#record]
   }
 
   /** Notes members that this node is about to miss. */
-  add(losses: readonly Loss[]): void {
-    if (losses.length > 0) this.#set(keptLosses([...this.#losses, ...losses], this.#slack, LOSSES_MAX))
+  add(members: readonly Pick<Loss, 'from' | 'to'>[]): void {
+    if (members.length > 0) this.#merge(members.map((member) => ({ ...member, size: 1 })))
   }
 
   /**
@@ -57,7 +69,7 @@ export class MissedCuts {
    * garbage that it has copied was spared for them, and so ended soon after their loss.
    */
   infer(size: number, latestWrite: number, oldestGarbage: number): void {
-    this.add([
+    this.#merge([
       { from: latestWrite, to: latestWrite, size: 0 },
       { from: oldestGarbage, to: oldestGarbage + this.#slack, size },
     ])
@@ -73,9 +85,32 @@ export class MissedCuts {
     if (hasAllRenewals && !this.isEmpty) this.#set([])
   }
 
+  /** Keeps the latest loss, and the largest of the others, because that one most probably separates it from the cluster. */
+  #merge(added: readonly Loss[]): void {
+    const losses: Loss[] = []
+    for (const loss of [...this.#losses, ...added].sort((one, other) => one.to - other.to)) {
+      const previous = losses.at(-1)
+      if (previous === undefined || loss.to - previous.to > this.#slack) losses.push(loss)
+      else losses[losses.length - 1] = joined(previous, loss)
+    }
+    const largestFirst = losses.slice(0, -1).sort((one, other) => other.size - one.size)
+    this.#set([...largestFirst.slice(0, 1), ...losses.slice(-1)])
+  }
+
   #set(losses: readonly Loss[]): void {
     this.#losses = losses
     this.#reunitedAt = Number.POSITIVE_INFINITY
-    this.#effects.append(recordOf('missedCuts', this.#losses))
+    this.#effects.append(this.#record)
   }
+
+  get #record(): MemberNotesRecord {
+    const notes: [string, number][] = [['losses', this.#losses.length]]
+    for (const [index, { from, to, size }] of this.#losses.entries())
+      notes.push([`from${index}`, from], [`to${index}`, to], [`size${index}`, size])
+    return { kind: 'memberNotes', topic: 'missedCuts', notes }
+  }
+}
+
+function joined(earlier: Loss, later: Loss): Loss {
+  return { from: Math.min(earlier.from, later.from), to: later.to, size: earlier.size + later.size }
 }

@@ -1,21 +1,25 @@
 /**
  * The rule `patience`: a member that has timed out may only be cut off, so a short `forgetAfterMs` does not end the sparing
- * for it. The losses name no members, and each simply lasts for three days. All times are HLC.
+ * for it. Its cuts name no member, and simply last for three days. All nodes keep the latest of all such cuts. Times are HLC.
  */
 
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
-import { type Loss, MESSAGE_LOSSES_MAX } from '../protocol/message.ts'
+import { PATIENCE_CUTS_MAX } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
-import { cutsOf, keptLosses, lossesOf, recordOf } from './losses.ts'
 
 /** The default of `forgetAfterMs`. */
 export const PATIENCE_MS: number = 72 * 60 * 60_000
+/** About this many cuts belong to one timeout. */
+const CUTS_PER_TIMEOUT = 4
 
 export class Patience {
   readonly #effects: Effects
   readonly #slack: number
-  #losses: readonly Loss[] = []
+  /** In ascending order. */
+  #all: readonly number[] = []
+  /** So many of the oldest cuts spare nothing at present, to free memory. */
+  #suspendedCount = 0
 
   /** `slack`: a member may have received writes for this long after it was last heard. */
   constructor(effects: Effects, slack: number) {
@@ -23,42 +27,59 @@ export class Patience {
     this.#slack = slack
   }
 
-  get cuts(): number[] {
-    return cutsOf(this.#losses, this.#slack)
+  /** The cuts of a `Collection`. */
+  get cuts(): readonly number[] {
+    return this.#all.slice(this.#suspendedCount)
   }
 
-  recover(record: MemberNotesRecord): void {
-    this.#losses = lossesOf(record, MESSAGE_LOSSES_MAX)
+  /** Including those that are suspended. */
+  get allCuts(): readonly number[] {
+    return this.#all
+  }
+
+  recover({ notes }: MemberNotesRecord): void {
+    this.#all = notes.filter(([name]) => name !== 'cuts').map(([, time]) => time)
   }
 
   /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    return this.#losses.length === 0 ? [] : [recordOf('patience', this.#losses)]
+    return this.#all.length === 0 ? [] : [this.#record]
   }
 
-  add(losses: readonly Loss[]): void {
-    this.#set(keptLosses([...this.#losses, ...losses], this.#slack, MESSAGE_LOSSES_MAX))
+  /**
+   * The cuts for these times. The two multiples of the slack around a time spare all its keys, and are the same on every node
+   * that notices the timeout. One more covers a touch that shortened an expiry, but had not arrived.
+   */
+  cutsAround(times: readonly number[]): number[] {
+    const slack = this.#slack
+    const below = times.map((time) => time - (time % slack))
+    return below.flatMap((cut) => [cut - slack, cut, cut + slack]).filter((cut) => cut > 0)
   }
 
-  /** A peer that never knew the lost members would drop what this node spares for them. */
-  sendTo(peer: string): void {
-    if (this.#losses.length > 0) this.#effects.send([peer], { kind: 'losses', losses: this.#losses })
+  /** Returns whether any of the cuts is news. */
+  add(cuts: readonly number[], clock: number): boolean {
+    // After the clocks were set back, a cut may lie in the future.
+    const isCurrent = (cut: number): boolean => Math.abs(clock - cut) < PATIENCE_MS * HLC_PER_MS
+    const current = [...new Set([...this.#all, ...cuts])].filter(isCurrent)
+    const all = current.sort((one, other) => one - other).slice(-PATIENCE_CUTS_MAX)
+    if (all.join() === this.#all.join()) return false
+    this.#all = all
+    this.#effects.append(this.#record)
+    return true
   }
 
-  /** Adopts the losses of a peer that this node has not noticed itself. */
-  receive(losses: readonly Loss[]): void {
-    const isKnown = ({ to }: Loss): boolean => this.#losses.some((own) => Math.abs(own.to - to) <= this.#slack)
-    this.add(losses.filter((loss) => !isKnown(loss)))
+  sendTo(peers: readonly string[]): void {
+    if (this.#all.length > 0) this.#effects.send(peers, { kind: 'patience', cuts: this.#all })
   }
 
-  /** Called before each collection. After the clocks were set back, a loss may lie in the future. */
-  settle(clock: number): void {
-    this.#set(this.#losses.filter(({ to }) => Math.abs(clock - to) < PATIENCE_MS * HLC_PER_MS))
+  /** Called before each collection. While the spared entries take too much memory, each call gives up the oldest timeout. */
+  settle(clock: number, isTooCostly: boolean): void {
+    this.add([], clock)
+    this.#suspendedCount = isTooCostly ? Math.min(this.#suspendedCount + CUTS_PER_TIMEOUT, PATIENCE_CUTS_MAX) : 0
   }
 
-  #set(losses: readonly Loss[]): void {
-    const isSame = losses.length === this.#losses.length && losses.every((loss, at) => loss === this.#losses[at])
-    this.#losses = losses
-    if (!isSame) this.#effects.append(recordOf('patience', losses))
+  get #record(): MemberNotesRecord {
+    const times = this.#all.map((time, index) => [`cut${index}`, time] as const)
+    return { kind: 'memberNotes', topic: 'patience', notes: [['cuts', times.length], ...times] }
   }
 }

@@ -11,8 +11,8 @@ export interface AbsenceObserver {
   noteEnd(member: Member, run: OriginId): void
   /** This heartbeat is about to advance the version vector. */
   noteHeartbeat(heartbeat: Heartbeat, former: Heartbeat): void
-  /** The member is about to be forgotten, for whatever reason. */
-  noteForgotten(member: Member): void
+  /** This node is about to forget the member, because it has been silent for `forgetAfterMs`. */
+  noteTimeout(member: Member): void
   /** These members are about to be forgotten without a majority. */
   noteMissed(members: readonly Member[]): void
 }

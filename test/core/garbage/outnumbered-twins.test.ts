@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { bringBack, fill, KEEP_HEARTBEATS, keysOf, put, refusalOf, TINY_BACKLOG } from '../memory/short-memory.ts'
-import { deliverOnce, runHeartbeats } from '../replica-bench.ts'
+import { deliverOnce, passTime, runHeartbeats } from '../replica-bench.ts'
 
 const LIMIT = 50_000
 const OPTIONS = { ...TINY_BACKLOG, memoryBytesMax: LIMIT }
@@ -26,6 +26,17 @@ describe('an absence', () => {
       runAlone(1, a)
     }
     expect(refused).toBe(0)
+  })
+
+  it('of one of two servers is no reason to keep everything for a rate limiter, although its shards are touched', () => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: OPTIONS })
+    for (const node of [a, b]) {
+      node.writeAll([{ kind: 'add', key: 'hits', element: '', by: 1, ttlMs: 3_000 }])
+      passTime(7, a, b)
+    }
+    runHeartbeats(10, a, b)
+    expect(a.replica.store.hasHeldTouch).toBe(true)
+    expect(a.replica.store.hasHeldRenewal).toBe(false)
   })
 
   it('of the writes of one slow member among five does not outnumber the others', () => {

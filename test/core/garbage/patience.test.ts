@@ -9,6 +9,7 @@ import { cluster, isolate, runAlone } from '../clusters.ts'
 import {
   bringBack,
   checkpointOf,
+  clusterWith,
   entriesOf,
   fill,
   heldKeysOf,
@@ -60,15 +61,53 @@ describe('a majority that forgets a member by timeout', () => {
     expectAfterReturn(['session'], c, a, b)
   })
 
-  it('keeps it on a node that learns of the timeout from a peer', () => {
-    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica })
-    a.write('session', 'signed in', 4_000)
-    runHeartbeats(1, a, b, c)
+  it('keeps it on a node with a longer forgetAfterMs', () => {
+    const { a, b, c } = clusterWith({ a: replica, b: {}, c: replica })
+    a.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, a, b, c)
     isolate(c, a, b)
-    runWithout(c, 8, a, b)
-    b.receive(a, { kind: 'forgottenRuns', runs: [c.origin] })
-    runWithout(c, 8, a, b)
+    runWithout(c, 2 * FORGOTTEN, a, b)
+    expect(b.replica.members.get('c')).toBeUndefined()
     expect(heldKeysOf(b)).toEqual(['session'])
+  })
+
+  it('keeps it if the member has restarted, and was heard for one moment', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { forgetAfterMs: 60_000 } })
+    a.write('session', 'signed in', TTL_MS)
+    runHeartbeats(2, a, b, c)
+    isolate(c, a, b)
+    c.write('session', undefined, HOUR_MS)
+    runWithout(c, 25, a, b)
+    const next = restarted(c, c.records)
+    linkAll(a, next)
+    isolate(next, a, b)
+    runWithout(next, 70, a, b)
+    expect(a.replica.members.get('c')).toBeUndefined()
+    expect(heldKeysOf(a)).toEqual(['session'])
+  })
+
+  it('keeps it on a new node whose only peer is new too', () => {
+    const { a, b, c } = timedOut()
+    const options = { wallMs: a.wallMs, replica: { ...replica, hasSeeds: true } }
+    const [d, e] = [ReplicaBench.ready('d', options), ReplicaBench.ready('e', options)]
+    linkAll(e, d)
+    linkAll(d, a)
+    deliverAll(a, b, d, e)
+    expect(e.replica.garbage.cuts.patience.cuts).toEqual(a.replica.garbage.cuts.patience.cuts)
+    runWithout(c, 10, a, b, d, e)
+    expect(heldKeysOf(e)).toEqual(['session'])
+  })
+
+  it('keeps it if the node is full at the timeout, and the stubs fit', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { ...replica, memoryBytesMax: 200_000 } })
+    const keys = keysOf('session', 124)
+    a.writeAll(keys.map((key) => put(key, 1_000, TTL_MS)))
+    runHeartbeats(2, a, b, c)
+    isolate(c, a, b)
+    for (const key of keys) c.write(key, undefined, HOUR_MS)
+    fill(a)
+    runWithout(c, FORGOTTEN, a, b)
+    expect(entriesOf(a).filter(({ isStub }) => isStub)).toHaveLength(keys.length)
   })
 
   it.each(['log', 'checkpoint'])('keeps it across a restart from a %s', (source) => {
@@ -142,34 +181,40 @@ describe('a majority that forgets a member by timeout', () => {
     expect(refusalOf(a, put('more'))).toBeUndefined()
   })
 
-  it('remembers a large loss while single pods keep dying', () => {
-    const { patience } = ReplicaBench.ready('a', { replica }).replica.garbage.cuts
-    const times = [1, 2, 3, 4, 5, 6].map((n) => n * 2 ** 30)
-    for (const [at, time] of times.entries()) patience.add([{ from: time, to: time, size: at === 1 ? 2 : 1 }])
-    expect(times.filter((time) => patience.cuts.includes(time))).toEqual([times[1], ...times.slice(3)])
+  it('gives up the oldest timeout first, and takes no more than a quarter of the limit', () => {
+    const names = ['a', 'b', 'c', 'pod1', 'pod2'] as const
+    const [a, ...others] = cluster(names, { replica: { ...replica, memoryBytesMax: 50_000 } })
+    for (const pod of ['pod2', 'pod1']) {
+      a.writeAll(keysOf(pod, 60).map((key) => put(key, 4, TTL_MS)))
+      runHeartbeats(2, a, ...others)
+      isolate(others.pop() as ReplicaBench, a, ...others)
+      runHeartbeats(2 * FORGOTTEN, a, ...others)
+    }
+    expect(heldKeysOf(a)).toEqual(keysOf('pod1', 60))
+    expect(a.logTexts.join()).not.toContain('Memory is short')
   })
 
-  it('logs nothing when a peer repeats its losses', () => {
+  it('logs nothing when a peer repeats its cuts', () => {
     const { a, b } = timedOut()
     isolate(b, a)
     const logged = a.records.length
     linkAll(a, b)
-    expect(b.bodies('losses')).toHaveLength(1)
+    expect(b.bodies('patience')).toHaveLength(1)
     deliverAll(a, b)
     expect(a.records.slice(logged)).not.toContainEqual(expect.objectContaining({ topic: 'patience' }))
   })
 
-  it('sends no losses to the previous release', () => {
+  it('sends no cuts to the previous release', () => {
     const { a } = timedOut()
     const { heartbeat } = ReplicaBench.ready('old', { wallMs: a.wallMs }).replica
     a.step({ kind: 'linkUp', peer: 'old', heartbeat, release: PREVIOUS_RELEASE })
-    expect(a.bodies('losses')).toEqual([])
+    expect(a.bodies('patience')).toEqual([])
   })
 })
 
 describe('an operator who forgets a member', () => {
   it.each([
-    ['soon after its death', 60_000, 0],
+    ['shortly before its timeout', 24_000, 0],
     ['after two days', PATIENCE_MS, 48 * HOUR_MS],
   ])('%s frees its garbage', (_, forgetAfterMs, silenceMs) => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { forgetAfterMs } })

@@ -292,6 +292,15 @@ describe('the rule `outnumbered`', () => {
     expect(c.replica.memory.refusalOfGrowth()?.reason).toContain('absent members (a, b)')
   })
 
+  it('still applies after a checkpoint that contains no renewed value', () => {
+    const [a] = cluster(['a'] as const)
+    a.write('yesterday', 'v', 2_000)
+    renew(a, ['yesterday'], 2_000)
+    runHeartbeats(12, a)
+    expect(heldKeysOf(a)).toEqual([])
+    expect(restarted(a, checkpointOf(a)).replica.store.hasHeldRenewal).toBe(true)
+  })
+
   it('holds after a restart', () => {
     const { c } = outnumbered()
     const again = restarted(c, checkpointOf(c))

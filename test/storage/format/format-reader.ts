@@ -305,6 +305,8 @@ function memberNotes(vector: Vector): object | undefined {
   if (missed.length > 0) return { kind: 'memberNotes', topic: 'missedCuts', notes: missed }
   const patience = notes(vector, 'patience00')
   if (patience.length > 0) return { kind: 'memberNotes', topic: 'patience', notes: patience }
+  const renewals = notes(vector, 'renewals00')
+  if (renewals.length > 0) return { kind: 'memberNotes', topic: 'renewals', notes: renewals }
   const ended = notes(vector, 'endedcuts0')
   if (ended.length > 0) return { kind: 'memberNotes', topic: 'endedCuts', notes: ended }
   const arrivals = notes(vector, 'arrival000')
