@@ -7,7 +7,7 @@ import type { ChangeOf, Delete, PlainChange } from './write-request.ts'
 /** All entries of a merged value expire together, so `expiresAt` is absolute, in Unix ms. `undefined` means never. */
 export type ComputedChange =
   | (ChangeOf<'putUntil'> & { readonly value: Uint8Array; readonly expiresAt?: number | undefined })
-  | (ChangeOf<'touchUntil'> & { readonly expiresAt: number | undefined })
+  | (ChangeOf<'touchUntil'> & { readonly expiresAt: number | undefined; readonly evenIfExpired?: true })
   /** Removes the version that this node stores. Unlike a delete, it loses to any newer version. */
   | (ChangeOf<'removeVersion'> & { readonly evenIfExpired?: true })
   | Delete

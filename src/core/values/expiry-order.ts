@@ -11,6 +11,8 @@ export interface Expiry {
   readonly askedAt: number
   /** Unix ms. */
   readonly expiresAt: number | undefined
+  /** Only for a marker; see `extendedFromMsOf`. */
+  readonly extendedFromMs?: number | undefined
 }
 
 export const NO_EXPIRY: Expiry = { askedAt: 0, expiresAt: undefined }

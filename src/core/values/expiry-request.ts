@@ -6,9 +6,10 @@
 
 import { compareVersions, type Entry, isMemo } from '../model/entry.ts'
 import { requestKeyOf } from '../model/hidden-key.ts'
-import { readNaturals, writeNaturals } from '../model/json-text.ts'
+import { parseJson, readNaturals, writeNaturals } from '../model/json-text.ts'
 import { lettersOf } from '../model/origin.ts'
 import type { Store } from '../store/store.ts'
+import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 import { type ElementEntries, readCounter } from './counter.ts'
 import { CLOSE_MS, type Expiry, expiryOf, isCorrected, NEVER_MS, NO_EXPIRY } from './expiry-order.ts'
 import { shardOfRun, tallyOf } from './shard-list.ts'
@@ -16,9 +17,22 @@ import type { Value } from './value.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
-/** `expiresAt` is in Unix ms, and `undefined` means never. */
-export function encodeRequest(expiresAt: number | undefined): Uint8Array {
-  return expiresAt === undefined ? NO_BYTES : writeNaturals([expiresAt])
+/** Both times are in Unix ms. An `expiresAt` of `undefined` means never. Release 0.9 reads only the first. */
+export function encodeRequest(expiresAt: number | undefined, extendedFromMs: number | undefined): Uint8Array {
+  if (extendedFromMs === undefined) return expiresAt === undefined ? NO_BYTES : writeNaturals([expiresAt])
+  return expiresAt === undefined ? keyBytesOf(`[null,${extendedFromMs}]`) : writeNaturals([expiresAt, extendedFromMs])
+}
+
+/**
+ * The rule `extended`: the earliest expiry that the touches of this value have replaced, in Unix ms, as its `memo` or its
+ * marker records it. No expiry from then on has ended the value.
+ */
+export function extendedFromMsOf(value: Value, memo: Entry | undefined, nowMs: number): number | undefined {
+  const { extendedFromMs } = value.markers.pending
+  if (extendedFromMs !== undefined || memo?.kind !== 'live' || requestIn(memo, nowMs) === NO_EXPIRY)
+    return extendedFromMs
+  const fields = readNaturals(memo.value) ?? parseJson(readKey(memo.value, 0, memo.value.length))
+  return (fields as readonly number[] | undefined)?.[1]
 }
 
 /** The recorded request of a value. One whose time has passed by `nowMs` (Unix ms) no longer applies to anything. */

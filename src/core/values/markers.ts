@@ -173,19 +173,22 @@ function laterEnd(a: End, b: End): End {
 }
 
 /** The JSON form of a marker. Older versions omit `askedAt` from `since`. */
-interface StoredMarker extends Partial<Omit<Marker, 'formerEnd'>> {
+interface StoredMarker extends Partial<Omit<Marker, 'formerEnd' | 'extendedFromMs'>> {
+  readonly from?: number
   readonly since?: readonly [at: number, deletedAt: number, askedAt?: number]
 }
 
-export function encodeMarker({ askedAt, expiresAt, seen, formerEnd, deletedAt }: Partial<Marker>): Uint8Array {
+export function encodeMarker(marker: Partial<Marker>): Uint8Array {
+  const { askedAt, expiresAt, extendedFromMs, seen, formerEnd, deletedAt } = marker
   const end = formerEnd && [formerEnd.at, formerEnd.deletedAt, ...(formerEnd.askedAt === 0 ? [] : [formerEnd.askedAt])]
-  return keyBytesOf(JSON.stringify({ askedAt, expiresAt, seen, since: end, deletedAt }))
+  return keyBytesOf(JSON.stringify({ askedAt, expiresAt, from: extendedFromMs, seen, since: end, deletedAt }))
 }
 
 function decodeMarker(entry: LiveEntry): Marker {
   const stored = (parseJson(readKey(entry.value, 0, entry.value.length)) ?? {}) as StoredMarker
   const [at, deletedAt, askedAt = 0] = stored.since ?? [0, 0]
   // Older versions set an expiry by touching all entries, including the markers.
-  const expiry = winningExpiry({ askedAt: stored.askedAt ?? 0, expiresAt: stored.expiresAt }, expiryOf(entry))
+  const own = { askedAt: stored.askedAt ?? 0, expiresAt: stored.expiresAt, extendedFromMs: stored.from }
+  const expiry = winningExpiry<Expiry>(own, expiryOf(entry))
   return { ...expiry, seen: stored.seen ?? [], deletedAt: stored.deletedAt ?? 0, formerEnd: { at, deletedAt, askedAt } }
 }

@@ -163,7 +163,7 @@ describe('a counter stays', () => {
       'whose number the other side has made permanent',
       [set()],
       [requester(add()), EXPIRE, other(touch()), other(add()), 'window'],
-      2,
+      3,
     ],
   ])('%s', (_, known, steps, total) => {
     expect(afterHeal(apart(known, steps))).toEqual([total, total])
