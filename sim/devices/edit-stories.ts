@@ -1,5 +1,5 @@
 /**
- * Three programs in which edits reach the nodes in another order than they were made. Each returns a description of every
+ * Programs in which edits reach the nodes in another order than they were made. Each returns a description of every
  * violation of "the last edit wins".
  */
 
@@ -11,8 +11,9 @@ import type { HearsayError } from '../../src/core/errors.ts'
 import type { Version } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs, unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import { madeAtOf } from '../../src/core/model/late-write.ts'
+import { nameOf } from '../../src/core/model/origin.ts'
 import type { Change, Written } from '../../src/core/model/write-request.ts'
-import { anyOf } from '../faults/family/draw.ts'
+import { anyOf, shuffled } from '../faults/family/draw.ts'
 import type { Program } from '../program/program.ts'
 import { Device, PREFIX } from './device.ts'
 import { EditOrder } from './edit-order.ts'
@@ -246,5 +247,56 @@ export async function forgottenNode(cluster: Program): Promise<readonly string[]
   if (stage.chance(0.5)) void heal()
   await cluster.sleep(cluster.random() * 1_000)
   await stage.write('n1', 'deleted', 'created', late)
+  return [...(await stage.end()), ...(await unseenTouches(stage)), ...(await forgottenRepetition(stage))]
+}
+
+/** Two nodes have values that old edits overtake, but only one of them has their last touches. */
+async function unseenTouches(stage: Stage): Promise<readonly string[]> {
+  const { cluster } = stage
+  const [toucher = '', holder = '', editor = ''] = shuffled(cluster.random, cluster.nodes)
+  const late = { madeMs: cluster.now(), ifVersion: null }
+  const ttls = { extended: [4_000, DAY_MS], shortened: [DAY_MS, 1_000] } as const
+  let end = cluster.partition([toucher, holder], [editor])
+  await cluster.sleep(100)
+  for (const [key, [ttl]] of Object.entries(ttls)) {
+    await stage.at(toucher).put(key, 'newer', { ttl })
+    if (stage.chance(0.5)) await stage.at(toucher).touch(key, { ttl })
+  }
+  await cluster.sleep(1_000)
+  void end()
+  end = cluster.partition([toucher], [holder], [editor])
+  for (const [key, [, ttl]] of Object.entries(ttls)) {
+    await stage.at(toucher).touch(key, { ttl })
+    await stage.write(editor, key, 'older', late)
+  }
+  stage.order.made('extended', 'newer', cluster.now())
+  stage.order.made('shortened', undefined, cluster.now())
+  await cluster.sleep(5_000)
+  void end()
+  cluster.partition([holder, editor], [toucher])
+  await cluster.sleep(cluster.random() * 10_000)
+  return stage.end()
+}
+
+/** A node repeats a value where only it sees that, and is forgotten. It returns after the others have deleted the key. */
+async function forgottenRepetition(stage: Stage): Promise<readonly string[]> {
+  const { cluster } = stage
+  const late = { madeMs: cluster.now(), ifVersion: null }
+  const stored = (): Version | undefined => cluster.nodeOf('n3').host?.replica.store.held('repeated')
+  let end = cluster.partition(['n1', 'n3'], ['n2'])
+  await cluster.sleep(100)
+  await stage.write('n1', 'repeated', 'newer')
+  await cluster.sleep(2_000)
+  await stage.write('n2', 'repeated', 'older', late)
+  void end()
+  end = cluster.partition(['n2', 'n3'], ['n1'])
+  const hasRepeated = (): boolean => nameOf(stored()?.origin ?? '') === 'n3'
+  for (const endMs = cluster.now() + SETTLE_MS; !hasRepeated() && cluster.now() < endMs;) await cluster.sleep(0.1)
+  cluster.partition(['n1', 'n2'], ['n3'])
+  void end()
+  await cluster.sleep(SETTLE_MS)
+  await stage.write('n1', 'repeated', undefined)
+  await stage.at('n1').admin.forget('n3')
+  await cluster.sleep(SETTLE_MS)
   return stage.end()
 }

@@ -136,6 +136,61 @@ it.each([
   }),
 )
 
+it('a device reports an accepted edit that wins over an earlier write across a partition', () =>
+  play(async ({ cluster, ada, at }) => {
+    cluster.partition(['n1'], ['n2', 'n3'])
+    await at('n1').put(KEY, 'earlier')
+    await cluster.sleep(3_000)
+    await ada.edit('later')
+    await ada.start('n2')
+    await heal(cluster)
+    expect(ada.conflicts).toMatchObject([{ mine: 'later', kept: 'mine' }])
+  }))
+
+it('the last write survives a heal in which two older ones meet first', () =>
+  play(async ({ cluster, ada, at }) => {
+    await ada.edit('older')
+    const end = cluster.partition(['n1'], ['n2'], ['n3'])
+    await at('n1').put(KEY, 'newer')
+    await ada.sync('n2')
+    await at('n3').put(KEY, 'last')
+    void end()
+    cluster.partition(['n1', 'n2'], ['n3'])
+    await cluster.sleep(15_000)
+    await heal(cluster)
+    for (const node of cluster.nodes) expect(await at(node).get(KEY)).toBe('last')
+  }))
+
+it.each([
+  ['write', 'online'],
+  ['delete', undefined],
+])('an online %s between the arrivals of two older edits survives a collection and a restart', (_, text) =>
+  play(async ({ cluster, ada, ben, at }) => {
+    await ada.edit('of the phone')
+    await ben.edit('of the laptop')
+    await ada.sync('n2')
+    await (text === undefined ? at('n2').delete(KEY) : at('n2').put(KEY, text))
+    await cluster.sleep(15_000)
+    void cluster.crash('n2')
+    void cluster.start('n2')
+    await cluster.sleep(5_000)
+    await ben.sync('n2')
+    expect(await at('n1').get(KEY)).toBe(text)
+  }),
+)
+
+it('the holder of a lock can release it by its version after an old edit has overtaken it', () =>
+  play(async ({ cluster, ada, at }) => {
+    await at('n1').admin.setVoters(['n1', 'n2', 'n3'])
+    await ada.edit('older')
+    cluster.partition(['n2'], ['n1', 'n3'])
+    const ifVersion = await at('n1').put(KEY, 'locked', { agree: true })
+    await ada.sync('n2')
+    await heal(cluster)
+    await at('n1').delete(KEY, { agree: true, ifVersion })
+    expect(await at('n3').get(KEY, { agree: true })).toBeUndefined()
+  }))
+
 it('an edit of a value that a node has since repeated is no conflict', () =>
   play(async ({ cluster, ada, ben, at }) => {
     await ada.edit('older')

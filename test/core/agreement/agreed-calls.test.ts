@@ -1,7 +1,9 @@
 /** Agreed calls step by step: what their callers hear. The simulator breaks each rule of the protocol. */
 
 import { describe, expect, it, vi } from 'vitest'
-import type { Version } from '../../../src/core/model/entry.ts'
+import { liveEntry, type Version } from '../../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import { latePrior } from '../../../src/core/model/late-write.ts'
 import type { Put } from '../../../src/core/model/write-request.ts'
 import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
 import { cluster, isolate } from '../clusters.ts'
@@ -28,6 +30,21 @@ describe('an agreed write', () => {
     runRivals(nodes)
     const outcomes = nodes.map((node, at) => outcome(node, ops[at] ?? 0))
     expect(outcomes.sort()).toEqual(['ERR_VERSION_CHANGED', 'ERR_VERSION_CHANGED', 'mine'])
+  })
+
+  it('is denied by a voter that has yet to repeat an overtaken write of the key', () => {
+    const [a, b, c] = voters()
+    a.agree('k', create('agreed'))
+    run(500, a, b, c)
+    const { state } = b.replica
+    const time = state.clock.now(b.wallMs)
+    const late = liveEntry('k', time, c.origin, Buffer.from('older'), latePrior(time, hlcFromUnixMs(b.wallMs - 60_000)))
+    a.agree('k', create('next'))
+    b.sent = []
+    state.merge([late], { wallMs: b.wallMs, monoMs: b.monoMs })
+    for (const body of a.bodies('agreement')) b.receive(a, body)
+    b.sync()
+    expect(b.bodies('agreement').flatMap(({ messages }) => messages.map(({ kind }) => kind))).toContain('denial')
   })
 
   it('succeeds a minute after the voters have restarted with a corrected clock, even if no call was made since', () => {

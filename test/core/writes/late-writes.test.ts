@@ -5,8 +5,10 @@ import { type Entry, liveEntry, tombstone, withoutValue } from '../../../src/cor
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import { isLateWrite, latePrior, madeAtOf, ordinaryPrior } from '../../../src/core/model/late-write.ts'
 import { flaggingBirth, formatOrigin } from '../../../src/core/model/origin.ts'
+import { meetsCondition } from '../../../src/core/model/write-request.ts'
 import { OVERTAKEN_BYTES_MAX, OvertakenWrites } from '../../../src/core/state/overtaken-writes.ts'
-import { cluster, isolate, returningNode, runAlone } from '../clusters.ts'
+import { cluster, contentHash, isolate, returningNode, runAlone } from '../clusters.ts'
+import { fill, KEEP_HEARTBEATS, restarted, TINY_BACKLOG } from '../memory/short-memory.ts'
 import {
   deliverAll,
   deliverOnce,
@@ -283,6 +285,288 @@ describe('an overtaken write', () => {
     meet(a, b)
     expect(shown(a, b)).toEqual(['older', 'older'])
   })
+
+  it('that was skipped for such a member is not repeated at a restart after the upgrade', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    const heartbeat = { ...a.replica.heartbeat, origin: PREVIOUS, address: 'ws://z' }
+    for (const node of [a, b]) node.receive(heartbeat, { kind: 'gossip', updates: [] })
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    runHeartbeats(12, a, b)
+    a.command({ kind: 'forget', name: 'z' })
+    runHeartbeats(6, a, b)
+    const again = restarted(a, a.records)
+    meet(again, b)
+    expect(shown(again, b)).toEqual(['older', 'older'])
+  })
+
+  it('is not repeated from a log of the previous release', () => {
+    const late = liveEntry('k', NOW + 100, CURRENT, Buffer.from('older'), latePrior(NOW + 100, NOW))
+    const log = [
+      { kind: 'origin', origin: PREVIOUS },
+      { kind: 'write', origin: PREVIOUS, upTo: NOW + 50, entries: [liveEntry('k', NOW + 50, PREVIOUS, TEXT)] },
+      { kind: 'write', origin: CURRENT, upTo: late.time, entries: [late] },
+    ] as const
+    const upgraded = ReplicaBench.ready('z', { log, wallMs: WALL_MS + 100 })
+    runAlone(6, upgraded)
+    expect(upgraded.read('k')).toBe('older')
+  })
+
+  it('is not repeated under a merged value, whose increments it would cancel', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', '2')
+    a.change({ kind: 'add', key: 'k', element: '', by: 1 })
+    passTime(10, a, b)
+    writeLate(b, editMs, '1')
+    meet(a, b)
+    expect(a.replica.store.held('k')?.origin).toBe(b.origin)
+  })
+
+  it('leaves no memo behind', () => {
+    const {
+      nodes: [a, b],
+      editMs,
+    } = apart(['a', 'b'] as const)
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    runHeartbeats(10, a, b)
+    expect([a, b].map(({ replica }) => replica.store.heldCount)).toEqual([1, 1])
+  })
+})
+
+describe('a touch of an overtaken value', () => {
+  const HOUR_MS = 3_600_000
+  type Trio = readonly [a: ReplicaBench, b: ReplicaBench, c: ReplicaBench]
+
+  /** Both a and c have the value with the `known` ttls. Only c has the last touch, and only b the old edit. */
+  function touchedApart([ttlMs, ...known]: readonly (number | undefined)[], lastMs: number): Trio {
+    const { nodes, editMs } = apart(['a', 'b', 'c'] as const)
+    const [a, b, c] = nodes
+    linkAll(a, c)
+    c.write('k', 'newer', ttlMs)
+    for (const one of known) c.write('k', undefined, one)
+    runHeartbeats(1, a, c)
+    unlinkAll(a, c)
+    runAlone(1, b)
+    c.write('k', undefined, lastMs)
+    passTime(10, ...nodes)
+    writeLate(b, editMs, 'older')
+    runAlone(6, ...nodes)
+    return nodes
+  }
+
+  /** Two nodes meet, while the third one waits. */
+  function meetWithout(absent: ReplicaBench, one: ReplicaBench, other: ReplicaBench): void {
+    meet(one, other)
+    unlinkAll(one, other)
+    runAlone(6, absent)
+  }
+
+  const HEALS: readonly (readonly [string, (...nodes: Trio) => void])[] = [
+    ['the other holder repeats it', (a, b, c) => meetWithout(c, a, b)],
+    ['its own node repeats it', (a, b, c) => meetWithout(a, c, b)],
+    ['all meet at once', () => {}],
+  ]
+
+  describe.each(HEALS)('when %s', (_, heal) => {
+    it.each([
+      ['extends it beyond an expiry that has passed', [5_000], HOUR_MS, 'newer'],
+      ['extends it beyond an earlier touch', [HOUR_MS, 5_000], HOUR_MS, 'newer'],
+      ['ends a permanent value', [undefined], 1_000, undefined],
+      ['ends it despite an earlier touch', [5_000, HOUR_MS], 1_000, undefined],
+    ])('%s', (_, known, lastMs, expected) => {
+      const nodes = touchedApart(known, lastMs)
+      heal(...nodes)
+      meet(...nodes)
+      expect(shown(...nodes)).toEqual([expected, expected, expected])
+    })
+  })
+
+  it('does not undo a delete that follows the repetition', () => {
+    const [a, b, c] = touchedApart([undefined], HOUR_MS)
+    meetWithout(c, a, b)
+    b.write('k')
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual([undefined, undefined, undefined])
+  })
+
+  it('does not undo a later touch of the repetition', () => {
+    const [a, b, c] = touchedApart([undefined], HOUR_MS)
+    meetWithout(c, a, b)
+    b.write('k', undefined, 1_000)
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual([undefined, undefined, undefined])
+  })
+
+  it('is not repeated again at a restart', () => {
+    const nodes = touchedApart([undefined, HOUR_MS], 2 * HOUR_MS)
+    const [a, b, c] = nodes
+    meetWithout(c, a, b)
+    meet(...nodes)
+    runHeartbeats(10, ...nodes)
+    expect(nodes.map((node) => restarted(node, node.records).replica.state.overtaken.isEmpty)).toEqual([
+      true,
+      true,
+      true,
+    ])
+  })
+})
+
+describe('a stub', () => {
+  const SHORT = { replica: { ...TINY_BACKLOG, memoryBytesMax: 50_000 } }
+  const TTL_MS = 9_000
+  const LARGE = 'x'.repeat(5_000)
+
+  /** Lets the value of `k` expire on this node, and become a stub. */
+  function makeStub(node: ReplicaBench, ...others: readonly ReplicaBench[]): void {
+    runAlone(8, node, ...others)
+    const keys = fill(node, 'data')
+    runAlone(2 * KEEP_HEARTBEATS, node, ...others)
+    expect(node.replica.store.held('k')?.isStub).toBe(true)
+    for (const key of keys) node.write(key)
+  }
+
+  /** Only a and c have the newer value, which has become a stub on a. Only b has the old edit. */
+  function overtakenStub(isRenewed: boolean): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
+    const { nodes, editMs } = apart(['a', 'b', 'c'] as const, SHORT)
+    const [a, b, c] = nodes
+    linkAll(a, c)
+    c.write('k', LARGE, TTL_MS)
+    runHeartbeats(1, a, c)
+    unlinkAll(a, c)
+    runAlone(1, b)
+    if (isRenewed) c.write('k', undefined, 3_600_000)
+    writeLate(b, editMs, 'older')
+    makeStub(a, b, c)
+    return nodes
+  }
+
+  describe.each([
+    ['first', (a: ReplicaBench, _: ReplicaBench) => a],
+    ['last', (_: ReplicaBench, c: ReplicaBench) => c],
+  ])('that meets an old edit %s', (_, firstOf) => {
+    it.each([
+      ['ends the key', false, undefined],
+      ['keeps a renewal by another node', true, LARGE],
+    ])('%s', (_, isRenewed, expected) => {
+      const [a, b, c] = overtakenStub(isRenewed)
+      meet(firstOf(a, c), b)
+      runAlone(6, firstOf(c, a))
+      meet(a, b, c)
+      runHeartbeats(10, a, b, c)
+      expect(shown(a, b, c)).toEqual([expected, expected, expected])
+    })
+  })
+
+  it('of an old edit does not end a newer value', () => {
+    const { nodes, editMs } = apart(['a', 'b'] as const, SHORT)
+    const [a, b] = nodes
+    a.write('k', 'newer')
+    passTime(10, a, b)
+    b.writeAll([{ kind: 'put', key: 'k', value: Buffer.from(LARGE), ttlMs: TTL_MS, madeAt: hlcFromUnixMs(editMs) }])
+    makeStub(b, a)
+    meet(a, b)
+    runHeartbeats(10, a, b)
+    expect(shown(a, b)).toEqual(['newer', 'newer'])
+  })
+})
+
+describe('the repetition of an agreed write', () => {
+  const version = { time: NOW, origin: CURRENT }
+  const repetition = (isAgreed: boolean): Entry =>
+    liveEntry('k', NOW + 100, CURRENT, TEXT, latePrior(NOW + 100, NOW), undefined, undefined, isAgreed)
+
+  it('meets a condition on the first version', () => {
+    expect(meetsCondition({ ifVersion: version }, repetition(true))).toBe(true)
+  })
+
+  it('is not mistaken for an edit that was made at the same time', () => {
+    expect(meetsCondition({ ifVersion: version }, repetition(false))).toBe(false)
+  })
+})
+
+describe('the repetition of a forgotten node', () => {
+  /** Node a repeats a value of c, and is cut off before anybody receives that. */
+  function repeatedUnseen(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
+    const { nodes, editMs } = apart(['a', 'b', 'c'] as const, { replica: { forgetAfterMs: 60_000 } })
+    const [a, b, c] = nodes
+    linkAll(a, c)
+    c.write('k', 'newer')
+    deliverAll(a, c)
+    unlinkAll(a, c)
+    passTime(10, ...nodes)
+    writeLate(b, editMs, 'older')
+    for (const node of nodes) node.sync()
+    linkAll(a, b)
+    while (a.replica.store.held('k')?.origin !== a.origin) expect(deliverOnce(a, b)).toBe(true)
+    unlinkAll(a, b)
+    meet(b, c)
+    runAlone(6, a)
+    return nodes
+  }
+
+  it.each([
+    ['that still waits for the others', 12],
+    ['that has forgotten the others too', 80],
+  ])('%s never shows a deleted value again', (_, heartbeatsApart) => {
+    const [a, b, c] = repeatedUnseen()
+    c.write('k')
+    runHeartbeats(4, b, c)
+    runAlone(4, a)
+    c.command({ kind: 'forget', name: 'a' })
+    runHeartbeats(heartbeatsApart, b, c)
+    runAlone(heartbeatsApart, a)
+    linkAll(a, b, c)
+    const seen = new Set<string | undefined>()
+    for (let heartbeats = 0; heartbeats < 20; heartbeats++) {
+      for (const node of [a, b, c]) node.advance(1_200)
+      while (deliverOnce(a, b, c)) for (const text of shown(b, c)) seen.add(text)
+      for (const node of [a, b, c]) node.sync()
+    }
+    expect([...seen]).toEqual([undefined])
+    expect(new Set([a, b, c].map(contentHash)).size).toBe(1)
+  })
+
+  it('is not accepted from a push either', () => {
+    const [a, b, c] = repeatedUnseen()
+    const record = a.records.findLast((one) => one.kind === 'write' && one.origin === a.origin)
+    if (record?.kind !== 'write') expect.unreachable()
+    c.write('k')
+    runHeartbeats(4, b, c)
+    c.command({ kind: 'forget', name: 'a' })
+    runHeartbeats(12, b, c)
+    // The forgotten run is not heard, so another member relays its push.
+    const { origin, upTo, entries } = record
+    const after = b.replica.coverage.versionVector.get(origin)
+    b.receive(c, { kind: 'push', origin, after, upTo, entries, hops: 1, idempotencyKeys: undefined })
+    expect(b.read('k')).toBeUndefined()
+  })
+
+  it('is kept if the others have never had its value', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    unlinkAll(a, b, c)
+    const editMs = a.wallMs
+    passTime(10, a, b, c)
+    a.write('k', 'newer')
+    passTime(10, a, b, c)
+    writeLate(b, editMs, 'older')
+    meet(a, b)
+    runAlone(12, c)
+    runHeartbeats(6, a, b)
+    for (const name of ['a', 'b']) c.command({ kind: 'forget', name })
+    meet(a, b, c)
+    expect(shown(a, b, c)).toEqual(['newer', 'newer', 'newer'])
+  })
 })
 
 describe('a value that was deleted while its node was away', () => {
@@ -354,27 +638,27 @@ describe('the writes that wait for their repetition', () => {
   const storeWith = (entryOf: (key: string) => Entry | undefined) => ({ heldWithoutValue: entryOf }) as never
 
   it('stay behind another late write', () => {
-    const overtaken = new OvertakenWrites()
+    const overtaken = new OvertakenWrites(() => undefined)
     overtaken.compare(newer('k'), late('k'))
     overtaken.compare(late('k'), late('k', NOW + 200))
-    expect(overtaken.take(storeWith((key) => late(key, NOW + 200)))).toEqual([newer('k')])
+    expect(overtaken.take(storeWith((key) => late(key, NOW + 200)))).toMatchObject([{ entry: newer('k') }])
   })
 
   it('end with a delete', () => {
-    const overtaken = new OvertakenWrites()
+    const overtaken = new OvertakenWrites(() => undefined)
     overtaken.compare(newer('k'), late('k'))
     overtaken.compare(late('k'), tombstone('k', NOW + 150, CURRENT))
     expect(overtaken.isEmpty).toBe(true)
   })
 
   it('end if the key has left the store, even if a late write has created it again', () => {
-    const overtaken = new OvertakenWrites()
+    const overtaken = new OvertakenWrites(() => undefined)
     overtaken.compare(newer('k'), late('k'))
     expect(overtaken.take(storeWith((key) => late(key, NOW + 200)))).toEqual([])
   })
 
   it('are limited in size', () => {
-    const overtaken = new OvertakenWrites()
+    const overtaken = new OvertakenWrites(() => undefined)
     const value = new Uint8Array(OVERTAKEN_BYTES_MAX / 4)
     for (const key of 'abcde') overtaken.compare(newer(key, value), late(key))
     expect(overtaken.take(storeWith(late))).toHaveLength(3)
