@@ -70,7 +70,9 @@ export class Cuts implements AbsenceObserver {
     const { from, to } = this.#silenceOf(member)
     // The member may also have the last touches of runs that had ended before.
     const oldest = Math.min(from, ...this.ended.unconfirmedBy(member))
-    this.addPatience(this.patience.cutsAround([oldest, from, to]), undefined)
+    // Cuts from a clock that was ahead would spare nothing, and displace those of other timeouts.
+    const times = [oldest, from, to].map((time) => Math.min(time, this.#context.state.clock.last))
+    this.addPatience(this.patience.cutsAround(times), undefined)
   }
 
   /** Passes news on before any notice that its member is forgotten, so that no peer collects in between. */

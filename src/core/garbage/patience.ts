@@ -10,6 +10,8 @@ import type { Effects } from '../state/effects.ts'
 
 /** The default of `forgetAfterMs`. */
 export const PATIENCE_MS: number = 72 * 60 * 60_000
+/** Twice the default of `maxClockSkewMs`. */
+const AHEAD_MAX = 2 * 60_000 * HLC_PER_MS
 /** About this many cuts belong to one timeout. */
 const CUTS_PER_TIMEOUT = 4
 
@@ -58,8 +60,8 @@ export class Patience {
 
   /** Returns whether any of the cuts is news. */
   add(cuts: readonly number[], clock: number): boolean {
-    // After the clocks were set back, a cut may lie in the future.
-    const isCurrent = (cut: number): boolean => Math.abs(clock - cut) < PATIENCE_MS * HLC_PER_MS
+    // A cut from a clock that was far ahead would spare nothing, and displace the others.
+    const isCurrent = (cut: number): boolean => cut > clock - PATIENCE_MS * HLC_PER_MS && cut < clock + AHEAD_MAX
     const current = [...new Set([...this.#all, ...cuts])].filter(isCurrent)
     const all = current.sort((one, other) => one - other).slice(-PATIENCE_CUTS_MAX)
     if (all.join() === this.#all.join()) return false

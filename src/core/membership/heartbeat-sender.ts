@@ -55,6 +55,7 @@ export class HeartbeatSender {
     const isRenewed = !mayWait || (former.sequence + 1) % membership.heartbeatsPerRelay === 0
     this.#membershipVersion = members.membershipVersion
     const durable = pendingRecords.coverage.versionVector
+    const stableTime = (): number => Math.min(members.localStableTimeOf(durable, origin), state.overtaken.stableTimeMax)
     // All heartbeats list their fields in this order, so that V8 keeps call sites monomorphic.
     effects.heartbeat = {
       origin,
@@ -62,8 +63,7 @@ export class HeartbeatSender {
       address: options.address,
       lastWrite: coverage.latestWrites.get(origin),
       closedTime,
-      localStableTime:
-        !isDurable || isJoining ? -1 : isRenewed ? members.localStableTimeOf(durable, origin) : former.localStableTime,
+      localStableTime: !isDurable || isJoining ? -1 : isRenewed ? stableTime() : former.localStableTime,
       viewHash: isRenewed ? members.viewHashOf(this.#vectorToHash(durable), origin) : former.viewHash,
       wallMs: Math.max(0, Math.floor(machineMsOf(now))),
       forgottenHash: membership.forgottenRuns.hash(),

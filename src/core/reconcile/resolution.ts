@@ -17,6 +17,7 @@ import {
   type Version,
   valueVersionOf,
 } from '../model/entry.ts'
+import { isLateWrite } from '../model/late-write.ts'
 import type { OriginId } from '../model/origin.ts'
 import { completedVector, type VectorView, type VersionVector } from '../model/version-vector.ts'
 import type { Comparison } from '../protocol/report.ts'
@@ -175,7 +176,9 @@ export class Resolution {
       const isLostHere = remote === undefined && this.lostRenewals.note(greatest, this.#removals.floor)
       // The peer reports the loss when it reconciles with this node.
       const isLostThere = own === undefined && mayHaveEndedUnrenewed(greatest, this.#context.state.floor)
-      if (!isLostHere && !isLostThere && !this.#mayBeEvicted(greatest)) this.damagedKeys++
+      // The rule `staysDeleted`: one side may have ignored a repetition, whose memo has been collected since.
+      const mayBeIgnored = isLateWrite(greatest) && resolved === undefined
+      if (!isLostHere && !isLostThere && !mayBeIgnored && !this.#mayBeEvicted(greatest)) this.damagedKeys++
     }
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++

@@ -32,21 +32,22 @@ export function restoreIfExtended(value: Value, entry: Entry, writer: Writer, fl
   const isReplaced = plain !== undefined && valueVersionOf(plain).time >= endedAt
   if (hasLatestRequestPassed || isReplaced) return
   const isRecorded = (entry.expiresAt ?? 0) + CLOSE_MS >= (extendedFromMsOf(value, memo, nowMs) ?? NEVER_MS)
-  if (!isRecorded && !hasExtendedOlderEntry(value, beganAt(entry), endedAt)) return
+  if (!isRecorded && !hasExtendedOlderEntry(value, beganAt(entry), ownAskedAt, endedAt)) return
   const needsExpiry = expiresAt < NEVER_MS && (value.markers.expiry === undefined || entry.key === value.key)
   const endMs = needsExpiry ? correctedExpiry(expiresAt) : NEVER_MS
   writer.changes.push({ kind: 'touchUntil', key: entry.key, expiresAt: endMs, evenIfExpired: true })
 }
 
 /**
- * Whether a client has touched an entry from before `began` in time. That shows the extension where no record does: for a
- * plain number, for a request of 0.9, and after a delete or request of the other side has replaced the memo.
+ * Whether a client has touched an entry from before `began` in time, and after `ownAskedAt`. That shows the extension where no
+ * record does: for a plain number, for a request of 0.9, and after a delete or request of the other side has replaced the memo.
  */
-function hasExtendedOlderEntry(value: Value, began: number, endedAt: number): boolean {
+function hasExtendedOlderEntry(value: Value, began: number, ownAskedAt: number, endedAt: number): boolean {
   const isExtended = (entry: LiveEntry): boolean => {
     const { askedAt } = expiryOf(entry)
     // A later touch replaces that of a plain number, which has no memo.
-    return askedAt > 0 && (askedAt < endedAt || entry.key === value.key) && beganAt(entry) <= began
+    const isInTime = askedAt < endedAt || entry.key === value.key
+    return askedAt > Math.max(0, ownAskedAt) && isInTime && beganAt(entry) <= began
   }
   return ['', ...value.expiringElements()].some((element) => {
     const { entry, shards } = value.element(element)

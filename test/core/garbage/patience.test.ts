@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { PATIENCE_MS } from '../../../src/core/garbage/patience.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { PREVIOUS_RELEASE } from '../../../src/core/protocol/release.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
@@ -192,6 +193,14 @@ describe('a majority that forgets a member by timeout', () => {
     }
     expect(heldKeysOf(a)).toEqual(keysOf('pod1', 60))
     expect(a.logTexts.join()).not.toContain('Memory is short')
+  })
+
+  it('ignores cuts from the far future', () => {
+    const { a, b } = timedOut()
+    const { cuts } = a.replica.garbage.cuts.patience
+    const tomorrow = hlcFromUnixMs(a.wallMs + 24 * HOUR_MS)
+    a.receive(b, { kind: 'patience', cuts: Array.from({ length: 32 }, (_, at) => tomorrow + at) })
+    expect(a.replica.garbage.cuts.patience.cuts).toEqual(cuts)
   })
 
   it('logs nothing when a peer repeats its cuts', () => {

@@ -103,6 +103,16 @@ describe.each([1, 100, 300])('an extended map of %i fields', (size) => {
     expect(totals(healed(apart(known, [EXTEND, b(put('fx')), b(remove('fx')), WINDOW])), 'fx')).toEqual([0, 0])
   })
 
+  it('does not keep expired fields of the other side if that has written another one and then deleted it', () => {
+    const nodes = apart(known, [EXTEND, b(put('fx')), WINDOW, b(put('fy')), b(DELETE)])
+    expect(totals(healed(nodes), 'fx')).toEqual([0, 0])
+  })
+
+  it('does not keep a field that a later, shorter expiry has ended, although a new value has followed', () => {
+    const steps = [a(put('fa')), EXTEND, b(put('fx')), b(touch(1_000)), WINDOW, b(put('fy'), touch(HOUR_MS))]
+    expect(totals(healed(apart(known, steps)), 'fx')).toEqual([0, 0])
+  })
+
   it('does not keep the fields of the other side if that has deleted it', () => {
     expect(totals(healed(apart(known, [b(put('fx')), b(DELETE), EXTEND, WINDOW])), 'fx')).toEqual([0, 0])
   })

@@ -145,6 +145,35 @@ describe('an overtaken write', () => {
     expect(keys.filter((key) => a.read(key) === 'older')).toEqual([])
   })
 
+  it.each([-3_600_000, 3_600_000])('outlasts a late delete while the clock of its holder is off by %i ms', (offMs) => {
+    const { nodes, editMs } = apart(['a', 'b', 'c'] as const)
+    const [a, b, c] = nodes
+    a.write('k', 'newer')
+    passTime(10, ...nodes)
+    writeLate(b, editMs)
+    for (const node of nodes) node.sync()
+    a.wallMs += offMs
+    linkAll(...nodes)
+    while (a.replica.clockSkewDetector.state === 'ok') {
+      for (const node of nodes) node.advance(1_200)
+      for (const peer of [b, c]) a.receive(peer, { kind: 'gossip', updates: [] })
+    }
+    unlinkAll(...nodes)
+    linkAll(...nodes)
+    while (a.replica.state.overtaken.isEmpty) {
+      for (const node of nodes) node.advance(1_200)
+      do
+        for (const peer of [b, c])
+          peer.sent = peer.sent.filter(({ message }) => !/^pull(Request)?$/.test(message.body.kind))
+      while (deliverOnce(...nodes))
+    }
+    runHeartbeats(30, ...nodes)
+    a.wallMs -= offMs
+    if (offMs > 0) a.command({ kind: 'resetClock' })
+    runHeartbeats(20, ...nodes)
+    expect(shown(...nodes)).toEqual(['newer', 'newer', 'newer'])
+  })
+
   it('keeps its expiry', () => {
     const {
       nodes: [a, b],
@@ -535,6 +564,19 @@ describe('the repetition of a forgotten node', () => {
     }
     expect([...seen]).toEqual([undefined])
     expect(new Set([a, b, c].map(contentHash)).size).toBe(1)
+  })
+
+  it('is not reported as damage', () => {
+    const [a, b, c] = repeatedUnseen()
+    c.write('k')
+    runHeartbeats(4, b, c)
+    c.command({ kind: 'forget', name: 'a' })
+    runHeartbeats(12, b, c)
+    runAlone(16, a)
+    meet(a, b, c)
+    runHeartbeats(30, a, b, c)
+    const texts = [a, b, c].flatMap(({ logTexts }) => logTexts)
+    expect(texts.filter((text) => text.includes('had different entries'))).toEqual([])
   })
 
   it('is not accepted from a push either', () => {
