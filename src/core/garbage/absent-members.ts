@@ -40,10 +40,11 @@ export class AbsentMembers {
     return [...membership.members.values()].filter((member) => this.#lagsBy(options.backlogKeepMs, member))
   }
 
-  /** The names of the lagging members, and of those that this node misses. */
+  /** The names of the silent and the lagging members, and of those that this node misses. */
   get names(): string[] {
     const { missedRuns } = this.#context.membership.forgetting
-    return [...this.lagging.map(({ name }) => name), ...missedRuns.map(nameOf)]
+    const members = new Set([...this.#running.silent, ...this.lagging])
+    return [...members.values().map(({ name }) => name), ...missedRuns.map(nameOf)]
   }
 
   /**

@@ -75,6 +75,10 @@ export class Cuts implements AbsenceObserver {
     this.addPatience(this.patience.cutsAround(times), undefined)
   }
 
+  noteMissedTimeout(): void {
+    this.addPatience(this.patience.cutsAround(this.missed.cuts), undefined)
+  }
+
   /** Passes news on before any notice that its member is forgotten, so that no peer collects in between. */
   addPatience(cuts: readonly number[], from: string | undefined): void {
     const { state, linked } = this.#context

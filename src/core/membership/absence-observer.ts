@@ -11,8 +11,10 @@ export interface AbsenceObserver {
   noteEnd(member: Member, run: OriginId): void
   /** This heartbeat is about to advance the version vector. */
   noteHeartbeat(heartbeat: Heartbeat, former: Heartbeat): void
-  /** This node is about to forget the member, because it has been silent for `forgetAfterMs`. */
+  /** The member has been silent for `forgetAfterMs`, and this node is about to forget it without missing it. */
   noteTimeout(member: Member): void
+  /** This node's side has become a majority, and is about to stop missing members. */
+  noteMissedTimeout(): void
   /** These members are about to be forgotten without a majority. */
   noteMissed(members: readonly Member[]): void
 }

@@ -1,7 +1,6 @@
 /** What a node keeps for members that never return neither blocks its writes nor grows without a bound. */
 
 import { describe, expect, it } from 'vitest'
-import { PATIENCE_MS } from '../../../src/core/garbage/patience.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster } from '../clusters.ts'
@@ -98,10 +97,9 @@ describe('the survivor of pods that keep dying, which has no memory limit', () =
     expect(survivor.replies.map((reply) => reply.op)).toContain(op)
   })
 
-  it('frees all expired sessions after three days, once an operator has confirmed the deaths', () => {
+  it('frees all expired sessions once an operator has confirmed the deaths', () => {
     const survivor = survivorOf(4)
     for (const name of ['b', 'c', ...keysOf('pod', 4)]) survivor.command({ kind: 'forget', name })
-    survivor.wallMs += PATIENCE_MS
     runApart(10, [survivor])
     expect(heldKeysOf(survivor)).toEqual([])
   })

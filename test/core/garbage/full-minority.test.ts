@@ -26,10 +26,9 @@ function fullMinority(keys: readonly string[], ...batches: readonly (readonly Ch
   return { a, b, c }
 }
 
-it('keeps a renewed large set beside sessions that clients touch', () => {
-  const keys = ['tags', ...SESSIONS]
-  const touches = keys.map((key): Change => ({ kind: 'touch', key, ttlMs: TTL_MS }))
-  const { a, b, c } = fullMinority(keys, additionsTo('tags', 300), LOGINS, touches)
+it('keeps a renewed large set', () => {
+  const expiry: Change = { kind: 'touch', key: 'tags', ttlMs: TTL_MS }
+  const { a, b, c } = fullMinority(['tags', ...SESSIONS], additionsTo('tags', 300), [expiry], LOGINS)
   expect(c.value('tags').size).toBe(0)
   heal([a, b], [c])
   for (const node of [a, b, c]) expect(node.value('tags').count('set'), node.name).toBe(300)

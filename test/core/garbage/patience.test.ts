@@ -133,6 +133,17 @@ describe('a majority that forgets a member by timeout', () => {
     expectAfterReturn(['session'], c, a, b, d)
   })
 
+  it('keeps it if new nodes have made its side the majority', () => {
+    const { c } = timedOut()
+    const pods = keysOf('pod', 2).map((name) =>
+      ReplicaBench.ready(name, { wallMs: c.wallMs, replica: { ...replica, hasSeeds: true } }),
+    )
+    linkAll(c, ...pods)
+    runHeartbeats(2 * FORGOTTEN, c, ...pods)
+    expect(c.replica.membership.forgetting.missedRuns).toEqual([])
+    for (const node of [c, ...pods]) expect(node.replica.garbage.cuts.patience.cuts, node.name).not.toEqual([])
+  })
+
   it('does not let the renewal undo a delete', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica })
     a.write('session', 'signed in', HOUR_MS)

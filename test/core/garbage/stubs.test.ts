@@ -232,6 +232,12 @@ describe('the rule `reserve`', () => {
     expect(a.replica.memory.refusalOfGrowth()?.reason).toMatch(/kept for absent members \(c\).*hearsay forget/)
   })
 
+  it('names the absent member before any collection has spared anything for it', () => {
+    const { a, b } = cutOff(LARGE, 1_000, { backlogKeepMs: 600_000 })
+    runShort(a, b)
+    expect(a.replica.memory.refusalOfGrowth(10_000)?.reason).toMatch(/kept for absent members \(c\)/)
+  })
+
   it('keeps a delete on a full node, which then beats an older put of the absent member', () => {
     const { a, b, c } = cutOff(LARGE, 1_000)
     c.write('session0000', 'saved again')

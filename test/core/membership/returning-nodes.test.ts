@@ -127,7 +127,7 @@ describe('the rule `missed`', () => {
     for (const node of [c, restarted(c, c.records)]) expect(node.replica.state.earlyFloor).toBe(0)
   })
 
-  it('keeps the garbage of at most two losses for more than three days, however many members die', () => {
+  it('keeps the garbage of at most two losses, however many members die', () => {
     const { c } = cutOff()
     for (const name of ['d', 'e', 'f']) {
       const pod = ReplicaBench.ready(name, { wallMs: c.wallMs, replica: { ...replica, hasSeeds: true } })
@@ -137,14 +137,11 @@ describe('the rule `missed`', () => {
       cut(c, pod)
       runApart(FORGOTTEN, [c])
     }
-    outlastPatience(c)
     expect(heldKeysOf(c)).toEqual(['before f', 'session'])
   })
 
   it('releases the garbage when an operator forgets the others', () => {
     const { c } = cutOff()
-    outlastPatience(c)
-    expect(heldKeysOf(c)).toEqual(['session'])
     for (const name of ['a', 'b']) c.command({ kind: 'forget', name })
     runApart(6, [c])
     expect(heldKeysOf(c)).toEqual([])

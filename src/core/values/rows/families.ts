@@ -9,7 +9,7 @@
 
 import { invariant } from '../../errors.ts'
 import type { Entry } from '../../model/entry.ts'
-import { isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
+import { EXPIRY_MARKER, isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
 import { HISTORY } from '../../model/history-key.ts'
 import { compareRows } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
@@ -327,6 +327,8 @@ export class Families implements RowObserver {
     if (family.endedRow === row) family.endedRow = NO_ROW
     if (is === 'ended' && this.#isLaterEnd(row, family.endedRow)) family.endedRow = row
     if ((was === 'living') === (is === 'living')) return
+    // A client touches a large value by writing its expiry marker.
+    if (this.#isMarker(row) && this.#letterAt(row, 1) === EXPIRY_MARKER.charCodeAt(0)) this.#store.hasHeldRenewal = true
     if (isMarkerKey(key)) family.markers = is === 'living' ? [...family.markers, row] : without(family.markers, row)
     else if (is === 'living') family.rows.put(row, row)
     else family.rows.remove(row, row)
