@@ -8,6 +8,6 @@ export const CLIENTS_MAX = 1_000
 export const STEPS_MAX = 1_000_000
 /** Client operations per simulated second. */
 export const OPS_MAX = 10_000
-/** One day. */
-export const SECONDS_MAX = 86_400
+/** Three days, so that a nightly job runs more than once. */
+export const SECONDS_MAX = 259_200
 export const LENGTH_MS_MAX: number = SECONDS_MAX * 1_000

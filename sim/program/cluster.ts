@@ -2,7 +2,7 @@
 
 import type { Client, ConnectOptions } from '../../src/client/client.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
-import type { TestCluster } from '../../src/local/test-cluster.ts'
+import type { SleepOptions, TestCluster } from '../../src/local/test-cluster.ts'
 
 /**
  * A simulated cluster, as your program sees it. All times are simulated. Calls with an unknown node name throw
@@ -21,14 +21,14 @@ export interface Cluster extends Pick<TestCluster, 'stop' | 'converged'> {
    * Connects a real client. It tries the given nodes in order, by default all of them. Unless `discover` is false, it
    * also fails over to the other members. `partition` only separates nodes from each other, so the client keeps its
    * connection, and can still reach all given nodes. It cannot reach a discovered node beyond the partition while it is
-   * connected.
+   * connected. It uses the cluster's `secret`, unless you give it a `token` or a `secret`.
    */
   connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
-  /** Resolves after `ms` simulated milliseconds. Never wait for anything outside the simulation. */
-  sleep(ms: number): Promise<void>
-  /** The true time, Unix ms. Use it instead of `Date.now`. */
+  /** Resolves after `ms` simulated milliseconds. Unlike a timer, it also ends in a process that has crashed or is paused. */
+  sleep(ms: number, options?: SleepOptions): Promise<void>
+  /** The true time, Unix ms. Inside the workload, `Date.now` returns the same. */
   now(): number
-  /** Returns random numbers 0 ≤ x < 1 that depend only on the seed. Use it instead of `Math.random`. */
+  /** Returns random numbers 0 ≤ x < 1 that depend only on the seed, however often a library calls `Math.random`. */
   readonly random: Rng
   /**
    * Partitions the cluster into these groups; a node in no group is isolated. Returns a function that ends this
@@ -64,5 +64,5 @@ export interface Cluster extends Pick<TestCluster, 'stop' | 'converged'> {
 /** Another name for `Cluster`. */
 export type SimulatedCluster = Cluster
 
-/** What `runProcess` passes to `main`. Its clients and sleeps belong to the process, and stop when it crashes or is paused. */
+/** What `runProcess` passes to `main`. Its clients and sleeps belong to the process, as its timers do, and stop when it crashes or is paused. */
 export interface SimulatedProcess extends Pick<Cluster, 'connect' | 'sleep' | 'now' | 'random'> {}

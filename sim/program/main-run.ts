@@ -6,6 +6,7 @@
 import type { Client } from '../../src/client/client.ts'
 import type { LinkEvents, Transport } from '../../src/core/ports.ts'
 import type { Network } from '../network/network.ts'
+import { inScope, type Scope } from '../time/scope.ts'
 
 /** Schedules an event after which the program gets to run. Returns a function that cancels it. */
 export type After = (ms: number, call: () => void) => () => void
@@ -15,6 +16,8 @@ type State = 'running' | 'paused' | 'crashed' | 'exited'
 export class MainRun {
   /** The name of the process. */
   readonly name: string
+  /** Its code runs in this scope, if time is simulated for it. */
+  readonly scope: Scope | undefined
   readonly #network: Network
   readonly #after: After
   /** The name in the network → the client. */
@@ -26,10 +29,11 @@ export class MainRun {
   #isDraining = false
   #releaseLinks: (() => void) | undefined
 
-  constructor(name: string, network: Network, after: After) {
+  constructor(name: string, network: Network, after: After, scopeOf: (run: MainRun) => Scope | undefined) {
     this.name = name
     this.#network = network
     this.#after = after
+    this.scope = scopeOf(this)
   }
 
   get state(): State {
@@ -75,7 +79,7 @@ export class MainRun {
   /** Calls code of the process now, when it resumes, or never. For causes other than its timers and links. */
   proceed(call: () => void): void {
     if (this.#state === 'paused') this.#backlog.push(call)
-    else if (this.#state !== 'crashed') call()
+    else if (this.#state !== 'crashed') inScope(this.scope, call)
   }
 
   pause(): void {
@@ -139,7 +143,7 @@ export class MainRun {
     this.#after(0, () => {
       this.#isDraining = false
       if (this.#state === 'paused') return
-      this.#backlog.shift()?.()
+      inScope(this.scope, () => this.#backlog.shift()?.())
       this.#drain()
     })
   }

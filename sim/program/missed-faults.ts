@@ -23,7 +23,7 @@ export function missedFaults(request: FaultRequest, plan: Plan, faults: readonly
     ...sharedLease(faults, course),
     ...[...course.survivors].map(
       (name) =>
-        `${name} has continued after its crash, because it awaited something outside its process: use the connect and sleep that main receives`,
+        `${name} has continued after its crash, because it awaited something outside its process: use the connect that main receives, and timers instead of cluster.sleep`,
     ),
     ...(course.isAbandoned ? [ABANDONED] : []),
   ]

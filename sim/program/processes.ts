@@ -10,6 +10,7 @@ import { familyOf } from '../faults/index.ts'
 import { isProcessName, PROCESS_NAME_CHARS_MAX, type ProcessFault } from '../faults/node/user-processes.ts'
 import type { ProgramLog } from '../report/program-log.ts'
 import type { Simulation } from '../run/simulation.ts'
+import type { Scope } from '../time/scope.ts'
 import type { SimulatedProcess } from './cluster.ts'
 import type { Course } from './course.ts'
 import { type After, MainRun } from './main-run.ts'
@@ -33,6 +34,7 @@ interface Surroundings {
   readonly log: ProgramLog
   readonly after: After
   accessOf(run: MainRun): SimulatedProcess
+  scopeOf(run: MainRun): Scope | undefined
 }
 
 export class Processes implements StruckProcesses {
@@ -104,9 +106,9 @@ export class Processes implements StruckProcesses {
   }
 
   #newRun(name: string): MainRun {
-    const { simulation, course, after } = this.#around
+    const { simulation, course, after, scopeOf } = this.#around
     const { world, network } = simulation
-    const run = new MainRun(name, network, after)
+    const run = new MainRun(name, network, after, scopeOf)
     const life = course.beginSpell(name, 'life')
     run.observe((state) => {
       if (state === 'crashed') this.#crashEvents.set(run, world.events)

@@ -1,7 +1,10 @@
 /** Connects a real client for a program: over the simulated network, with the taps that the checkers and the report need. */
 
 import { type Client, type ConnectOptions, connectOver } from '../../src/client/client.ts'
+import { invalidArgument } from '../../src/core/errors.ts'
+import type { Transport } from '../../src/core/ports.ts'
 import type { ClientMachine } from '../cluster/client-machine.ts'
+import type { SimAccess } from '../cluster/sim-access.ts'
 import { History } from '../history/history.ts'
 import type { ProgramLog } from '../report/program-log.ts'
 import type { Simulation } from '../run/simulation.ts'
@@ -39,7 +42,7 @@ export function connectClient<V>(
   options: ConnectOptions<V> | undefined,
   { simulation, course, log, heard, used }: Surroundings,
 ): Client<V> {
-  const { world, network, hasUserProgram } = simulation
+  const { world, network, access, hasUserProgram } = simulation
   if (hasUserProgram) network.sideless.add(place)
   const observed = { world, history: isLone ? new History(world) : simulation.history }
   const clientLog = hasUserProgram ? log.ofClient(place, run?.name, () => client.node) : undefined
@@ -64,16 +67,20 @@ export function connectClient<V>(
     const isBeyond = !nodes.includes(name) && client.node !== undefined && network.isShut(client.node, name)
     return `sim://${name}/${isBeyond ? 'unreachable' : 'client'}`
   }
+  const dial: Transport['dial'] = (url, events) => {
+    const link = transport.dial(addressOf(new URL(url).hostname), events)
+    return access.isRequired ? Object.assign(link, { takesToken: true, secretId: access.secretIdOf(place) }) : link
+  }
   const connect = connectOver({
     // The client only accepts WebSocket addresses.
-    transport: machine.wrap({ dial: (url, events) => transport.dial(addressOf(new URL(url).hostname), events) }),
+    transport: machine.wrap({ dial }),
     timers: machine.timers,
     clock: machine.clock,
     rng: world.rng(`client ${place}`),
   })
   const client: Client<V> = connect<V>(
     nodes.map((name) => `ws://${name}`),
-    options,
+    withoutSecret(access, place, options),
   )
   tapReads(client, place, observed, () => answerer)
   tapLeases(client, { name: place, clock: machine.clock }, observed.history)
@@ -86,4 +93,18 @@ export function connectClient<V>(
   else run?.observe(follow)
   run?.adopt(place, client)
   return client
+}
+
+/** As in a local cluster, a client that names a credential gets only that, even if its value is `undefined`. */
+function withoutSecret<V>(
+  access: SimAccess,
+  place: string,
+  options?: ConnectOptions<V>,
+): ConnectOptions<V> | undefined {
+  const hasCredentials = 'secret' in Object(options) || 'token' in Object(options)
+  if (options === undefined || !hasCredentials) return options
+  const { secret, ...others } = options
+  if (secret !== undefined && typeof secret !== 'string') throw invalidArgument('secret must be a string')
+  access.setCredentials(place, secret)
+  return others
 }

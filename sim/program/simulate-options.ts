@@ -1,5 +1,6 @@
 /** The options of `simulate`: their checks, and the plan that they describe. */
 
+import { readSecrets } from '../../src/access/secret.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { FsyncMode } from '../../src/storage/log/log-options.ts'
 import { type Fault, familyOf, isFaultKind, PROCESS_KINDS, SWARM_KINDS } from '../faults/index.ts'
@@ -17,7 +18,7 @@ export interface SimulateOptions {
   /** Number of nodes, 1 to 500. Their names are `n1`, `n2`, … Default 3. */
   readonly nodes?: number
   /**
-   * Simulated seconds with faults, up to 86,400. Default 30. The run lasts until the program ends, but at most ten
+   * Simulated seconds with faults, up to 259,200 (three days). Default 30. The run lasts until the program ends, but at most ten
    * simulated minutes longer. A program that sleeps for an hour needs `seconds: 3_600`.
    */
   readonly seconds?: number
@@ -50,11 +51,28 @@ export interface SimulateOptions {
    * clocks may be off by up to 3 seconds. Default false.
    */
   readonly likeLocal?: boolean
-  /** Your program. If it rejects, the run fails and ends. */
+  /**
+   * The secret of the cluster, which `hearsay secret` generates. Nodes then refuse clients that have neither the secret nor
+   * a token. The clients of `connect` use it too. Default: none.
+   */
+  readonly secret?: string | undefined
+  /** The key prefixes whose puts and deletes the nodes record in their history. Default: none. */
+  readonly historyPrefixes?: readonly string[]
+  /** How long the history keeps a change, in ms, at least 1,000. Default: seven days. */
+  readonly historyKeepMs?: number
+  /**
+   * For a program that needs real I/O. Its timers, clocks and random numbers stay real, and the cluster runs no faster than
+   * real time, except during `sleep` and the cluster's other waits. The runs of a seed then differ. Default false.
+   */
+  readonly realTime?: boolean
+  /** Your program. If it rejects, or one of its timers throws, the run fails and ends. */
   workload(cluster: Cluster): Promise<void>
 }
 
 const HUB_SEEDS = 3
+/** The range of `historyKeepMs` on real nodes. */
+const KEEP_MS_MIN = 1_000
+const KEEP_MS_MAX = 2 ** 40
 
 const OPTIONS: ReadonlySet<string> = new Set([
   'seed',
@@ -67,6 +85,10 @@ const OPTIONS: ReadonlySet<string> = new Set([
   'isDiskless',
   'sites',
   'likeLocal',
+  'secret',
+  'historyPrefixes',
+  'historyKeepMs',
+  'realTime',
   'workload',
 ] satisfies (keyof SimulateOptions)[])
 
@@ -87,6 +109,9 @@ export function readOptions(options: SimulateOptions): { readonly plan: Plan; re
   if (unknown.length > 0) throw wrong(`unknown option ${unknown.join(', ')}; known options: ${[...OPTIONS].join(', ')}`)
   if (typeof options.workload !== 'function') throw wrong('workload must be a function')
   if (typeof (options.likeLocal ?? false) !== 'boolean') throw wrong('likeLocal must be true or false')
+  if (typeof (options.realTime ?? false) !== 'boolean') throw wrong('realTime must be true or false')
+  if (typeof (options.secret ?? '') !== 'string' || options.secret === null) throw wrong('secret must be a string')
+  if (options.secret !== undefined) readSecrets(options.secret, 'secret')
   const request = requestOf(options)
   return { plan: planOf(options, request), request }
 }
@@ -95,7 +120,9 @@ export function readOptions(options: SimulateOptions): { readonly plan: Plan; re
 export function replayCall(seed: number, options: SimulateOptions): string {
   const values: Readonly<Record<string, unknown>> = { ...options, seed, workload: undefined }
   const given = [...OPTIONS].filter((name) => values[name] !== undefined)
-  return `simulate({ ${given.map((name) => `${name}: ${JSON.stringify(values[name])}`).join(', ')}, workload })`
+  // Reports are passed around, so they must not contain the secret.
+  const textOf = (name: string): string => (name === 'secret' ? name : `${name}: ${JSON.stringify(values[name])}`)
+  return `simulate({ ${given.map(textOf).join(', ')}, workload })`
 }
 
 function requestOf({ faults = [], aimFaults, fsync }: SimulateOptions): FaultRequest {
@@ -134,9 +161,20 @@ function planOf(options: SimulateOptions, { kinds, listed, isAimed }: FaultReque
   return {
     ...plan,
     ...clocks,
+    ...historyOf(options),
     clients: background > 0 ? plan.clients : 0,
     steps: [...steps, ...plan.steps].sort((a, b) => a.atMs - b.atMs),
   }
+}
+
+function historyOf({ historyPrefixes: prefixes, historyKeepMs: keepMs }: SimulateOptions): Pick<Plan, 'history'> {
+  if (prefixes === undefined && keepMs === undefined) return {}
+  const isList = Array.isArray(prefixes) && prefixes.every((prefix) => typeof prefix === 'string')
+  if (!isList) throw wrong("a history needs historyPrefixes, as in historyPrefixes: ['orders/']")
+  if (keepMs === undefined) return { history: { prefixes } }
+  const isInRange = Number.isInteger(keepMs) && keepMs >= KEEP_MS_MIN && keepMs <= KEEP_MS_MAX
+  if (!isInRange) throw wrong(`historyKeepMs must be an integer, ${KEEP_MS_MIN} to ${KEEP_MS_MAX}`)
+  return { history: { prefixes, keepMs } }
 }
 
 function wrong(text: string): HearsayError {

@@ -5,6 +5,7 @@
 
 import { warnOfNoEffect } from '../../src/local/test-cluster.ts'
 import type { ProcessLog } from '../report/program-log.ts'
+import { inScope } from '../time/scope.ts'
 import type { SimulatedProcess } from './cluster.ts'
 import type { MainRun } from './main-run.ts'
 
@@ -51,7 +52,7 @@ export class Supervisor {
     const run = this.#run
     const { log } = this.#machine
     log.started()
-    const outcome = (async (): Promise<unknown> => await this.#main.call(undefined, this.#machine.accessOf(run)))()
+    const outcome = inScope(run.scope, async () => await this.#main.call(undefined, this.#machine.accessOf(run)))
     const end = (how: 'returns' | 'throws', value: unknown): void => {
       if (run.state === 'crashed') this.#machine.outlived(run)
       run.proceed(() => {

@@ -6,15 +6,15 @@ import { programOf } from './program.ts'
 /**
  * Runs `main` as a process that can crash and be paused: by the faults `processCrash` and `processPause`, and by the
  * cluster's `crash` and `pause`. Settles as the first run of `main` that ends by itself does. The process then closes its
- * clients, and the calls, sleeps and iterators that it has not awaited never continue.
+ * clients, and the calls, timers and iterators that it has not awaited never continue.
  *
- * A crash cuts the connections of the process without a goodbye. None of its calls, sleeps, iterators or callbacks
+ * A crash cuts the connections of the process without a goodbye. None of its calls, timers, iterators or callbacks
  * continues, so no `finally` runs. When the fault ends, or at `cluster.start(name)`, `main` starts again from the
  * beginning. Variables outside `main` survive, and stand for the outside world.
  *
  * A pause holds the timers and connections of the process, so its leases are not renewed. Its clocks keep running.
  *
- * `main` must connect and sleep through its argument, because nothing stops it from continuing after any other promise.
+ * `main` must connect through its argument. Nothing stops it from continuing after a promise from outside, such as that of `cluster.sleep`.
  *
  * Rejects with `ERR_INVALID_ARGUMENT` if a node, or a process that has not ended, has this name.
  *

@@ -23,6 +23,10 @@ export class Waits {
     this.#world = world
   }
 
+  get isAnyPending(): boolean {
+    return this.#waits.size > 0
+  }
+
   /** Resolves when the condition is met, or else soon after `withinMs`. */
   until(isMet: () => boolean, withinMs: number): Promise<void> {
     return new Promise((resolve) => this.#waits.add({ isMet, resolve, untilMs: this.#world.nowMs + withinMs }))

@@ -6,4 +6,4 @@
 
 export type { LocalClusterOptions, LocalNodeOptions } from './cluster-options.ts'
 export { type LocalCluster, startCluster } from './local-cluster.ts'
-export type { ConvergedOptions, TestCluster } from './test-cluster.ts'
+export type { ConvergedOptions, SleepOptions, TestCluster } from './test-cluster.ts'

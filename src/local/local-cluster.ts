@@ -5,7 +5,7 @@ import type { Client, ConnectOptions } from '../client/client.ts'
 import { partsOf } from '../client/client-parts.ts'
 import { HearsayError } from '../core/errors.ts'
 import { until } from '../platform/poll.ts'
-import { sleep } from '../platform/real-timers.ts'
+import { afterRealTime } from '../platform/real-timers.ts'
 import { connectToNodes } from './cluster-client.ts'
 import { checkClusterOptions, type LocalClusterOptions } from './cluster-options.ts'
 import { ClusterPartitions } from './cluster-partitions.ts'
@@ -17,6 +17,8 @@ import {
   type ConvergedOptions,
   checkMs,
   convergedTimeoutOf,
+  type SleepOptions,
+  sleepUnlessAborted,
   type TestCluster,
   warnOfExtra,
   warnOfNoEffect,
@@ -148,10 +150,10 @@ class RunningCluster implements LocalCluster {
     await untilRecovered(this.#group)
   }
 
-  async sleep(ms: number): Promise<void> {
+  async sleep(ms: number, options?: SleepOptions): Promise<void> {
     checkMs('the time to sleep', ms)
     this.#group.checkOpen()
-    await sleep(ms)
+    await sleepUnlessAborted(options, (wake) => afterRealTime(ms, wake))
   }
 
   async converged(options?: ConvergedOptions): Promise<void> {

@@ -49,7 +49,7 @@ export interface TestCluster {
   /** Lets a paused node continue. */
   resume(node: string): void | Promise<void>
   /** Resolves after `ms` milliseconds of the cluster's time. */
-  sleep(ms: number): Promise<void>
+  sleep(ms: number, options?: SleepOptions): Promise<void>
   /**
    * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count, but
    * members that you have added to a local cluster do. Rejects with an `ERR_TIMEOUT` that says which nodes differ.
@@ -146,4 +146,34 @@ export function notConverged(nodes: readonly NodeContents[], timeoutMs: number, 
   if (reasons.length === 0) reasons.push(`the data is equal, but not yet on the disk of ${listWords(saving)}`)
   else if (isPartitioned) reasons.push('a partition is still in effect, so heal it first')
   return new HearsayError('ERR_TIMEOUT', `the nodes did not converge in ${duration(timeoutMs)}: ${reasons.join('; ')}`)
+}
+
+/** Options of `sleep`. */
+export interface SleepOptions {
+  /** Ends the sleep early. It then rejects with the reason of the signal. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** `setTimer` returns a function that cancels it. `proceed` may hold back the rejection, as in a paused process. */
+export function sleepUnlessAborted(
+  options: SleepOptions | undefined,
+  setTimer: (wake: () => void) => () => void,
+  proceed: (reject: () => void) => void = (reject) => reject(),
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const signal = options?.signal
+    const isSignal = signal === undefined || typeof signal?.addEventListener === 'function'
+    if (!isSignal) throw new HearsayError('ERR_INVALID_ARGUMENT', 'signal must be an AbortSignal')
+    const fail = (): void => proceed(() => reject(signal?.reason))
+    if (signal?.aborted) return fail()
+    const abort = (): void => {
+      cancel()
+      fail()
+    }
+    const cancel = setTimer(() => {
+      signal?.removeEventListener('abort', abort)
+      resolve()
+    })
+    signal?.addEventListener('abort', abort, { once: true })
+  })
 }
