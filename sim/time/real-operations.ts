@@ -4,11 +4,16 @@
  */
 
 import { type AsyncHook, createHook } from 'node:async_hooks'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { clearTimeout } from 'node:timers'
 import { currentScope } from './scope.ts'
 
+/** A `fetch` over an open connection creates no resource, so only this channel shows it. */
+const FETCH = 'undici:request:create'
+
 /** The type of a resource → what the program uses. */
 export const REAL_IO: Readonly<Record<string, string>> = {
+  [FETCH]: 'the network',
   FSREQCALLBACK: 'files',
   FSREQPROMISE: 'files',
   GETADDRINFOREQWRAP: 'the network',
@@ -34,7 +39,10 @@ export function watchRealOperations(): () => void {
     init: (_id, type, _trigger, resource) => currentScope()?.startedReal(type, resource),
   })
   if (holders++ === 0) hook.enable()
+  const fetched = (): void => currentScope()?.startedReal(FETCH, {})
+  subscribe(FETCH, fetched)
   return () => {
+    unsubscribe(FETCH, fetched)
     if (--holders === 0) hook?.disable()
   }
 }

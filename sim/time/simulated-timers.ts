@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { TimerOptions } from 'node:timers'
 import { isAsyncFunction } from 'node:util/types'
-import type { Scope } from './scope.ts'
+import { inScope, type Scope } from './scope.ts'
 
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 /** An immediate precedes all timeouts. It takes some time, or a loop that polls with it would stop the clock. */
@@ -40,6 +40,7 @@ export class SimulatedTimer implements Disposable {
   refresh(): this {
     if (this.#isCleared) return this
     this.#cancel?.()
+    if (this.#scope.isOver) return this.#continueInRealTime()
     const isAwaited = (): boolean => this.#hasRef && !this.#isInterval
     this.#cancel = this.#scope.setTimer(this.#ms, () => this.#fire(), isAwaited)
     return this
@@ -73,6 +74,15 @@ export class SimulatedTimer implements Disposable {
   [Symbol.toPrimitive](): number {
     this.#scope.timerIds.set(this.#id, this)
     return this.#id
+  }
+
+  /** A library may keep one timer for all its callers, as `fetch` does, and refresh it after the run. */
+  #continueInRealTime(): this {
+    const setTimer = this.#isInterval ? setInterval : setTimeout
+    const timer = inScope(undefined, () => setTimer(this.#call, this.#ms))
+    if (!this.#hasRef) timer.unref()
+    this.#cancel = () => clearTimeout(timer)
+    return this
   }
 
   /** An error would end a real process, so it fails the run. */

@@ -215,6 +215,19 @@ describe('outside a workload', () => {
     for (const [at, one] of globals().entries()) expect(one).toBe(before[at])
   })
 
+  it('a timer that is refreshed after the run is real', async () => {
+    const fired = Promise.withResolvers<number>()
+    const realMs = Date.now()
+    let timer: NodeJS.Timeout | undefined
+    let isOver = false
+    await passes(async () => {
+      timer = setTimeout(() => isOver && fired.resolve(Date.now()))
+    })
+    isOver = true
+    timer?.refresh()
+    expect(await fired.promise).toBeGreaterThanOrEqual(realMs)
+  })
+
   it('a second simulation does not change the trace', async () => {
     const workload: Workload = async (cluster) => {
       const kv = cluster.connect()
