@@ -4,7 +4,7 @@
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
-import { setImmediate } from '../../src/platform/real-timers.ts'
+import { outsideTurn } from '../time/event-loop-turn.ts'
 import { REAL_IO, type StoppedSleep, stopIfSleep, watchRealOperations } from '../time/real-operations.ts'
 import type { Scope } from '../time/scope.ts'
 import { simulateGlobals } from '../time/simulated-globals.ts'
@@ -72,13 +72,12 @@ export class ProgramTime {
 
   /** Lets the program's promise callbacks run, and then the real event loop. Call it outside any scope. */
   async turn(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      setImmediate(resolve)
-      // This runs right after the next turn and all its microtasks, and before any real timer or I/O.
-      setImmediate(() => {
-        this.#isBetweenTurns = true
-      })
+    const next = outsideTurn()
+    // This follows the next turn and all its microtasks, and precedes any real timer or I/O.
+    void outsideTurn().then(() => {
+      this.#isBetweenTurns = true
     })
+    await next
     this.#isBetweenTurns = false
   }
 

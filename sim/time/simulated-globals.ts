@@ -9,7 +9,7 @@ import { performance as nodePerformance } from 'node:perf_hooks'
 import timers, * as timersImports from 'node:timers'
 import timersPromises, * as timersPromisesImports from 'node:timers/promises'
 import { currentScope, type Scope } from './scope.ts'
-import { promisedInterval, promisedTimer, SimulatedTimer, type TimerKind, timeoutSignal } from './simulated-timers.ts'
+import { promisedInterval, promisedTimer, SimulatedTimer, type TimerKind, timeoutSignal } from './simulated-timer.ts'
 import { SIM_EPOCH_MS } from './world.ts'
 
 type Call = (...args: unknown[]) => unknown
