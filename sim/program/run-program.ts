@@ -77,7 +77,9 @@ export async function runProgram(
   const simulation = new Simulation({ ...plan, steps }, { ...watch, ...judging }, limits)
   if (user?.secret !== undefined) simulation.access.require(user.secret)
   let error: unknown
+  let isJudged = false
   const fail = (reason: unknown): void => {
+    if (isJudged) return
     time?.noteActivity()
     error ??= reason ?? new Error('the program rejected without a reason')
   }
@@ -109,6 +111,7 @@ export async function runProgram(
     const hasPassed = error === undefined && !program.isBusy
     if (hasPassed && verdicts?.excuses(violation)) violation = undefined
   } finally {
+    isJudged = true
     // The event that ended the run may also have woken the program, which must not set a real timer.
     if (restoreGlobals !== undefined) await inScope(undefined, outsideTurn).then(restoreGlobals)
   }
