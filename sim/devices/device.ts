@@ -5,7 +5,7 @@
 
 import { mayRead, mayReadRange, NO_RIGHTS, type Rights } from '../../src/access/rights.ts'
 import type { Client } from '../../src/client/client.ts'
-import { CLIENT_PARTS, partsOf } from '../../src/client/client-parts.ts'
+import { CLIENT_PARTS, closeAtOnce, partsOf } from '../../src/client/client-parts.ts'
 import { string } from '../../src/client/codecs/codec.ts'
 import type { ByteStore } from '../../src/client/store/byte-store.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
@@ -161,7 +161,7 @@ export class Device {
     this.tabs = this.tabs.filter((other) => other !== tab)
     tab.kill()
     void tab.mirror.close().catch(() => {})
-    void tab.client.close()
+    void closeAtOnce(tab.client)
     if (this.#keeper === tab) this.#setKeeper(this.tabs[0])
     for (const other of this.tabs) void this.#cluster.sleep(ANSWER_MS).then(() => other.events.heard({ kind: 'saved' }))
   }

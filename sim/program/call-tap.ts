@@ -6,6 +6,7 @@
 import { subjectOfRange } from '../../src/client/calls/call-subjects.ts'
 import type { Client } from '../../src/client/client.ts'
 import type { Lease } from '../../src/client/leases/lease.ts'
+import { BoundOperation, fullKeyOf } from '../../src/client/store/bound-operation.ts'
 import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS, STORE_CALLS } from '../../src/client/store/call-table.ts'
 import type { Mirror, Scan, Subscription } from '../../src/client/store/store.ts'
 import { STORE_PARTS, type StoreParts, storePartsOf } from '../../src/client/store/store-parts.ts'
@@ -261,8 +262,9 @@ function wordsOfStoreCall(name: string, prefix: string, args: readonly unknown[]
   }
   if (!Array.isArray(first)) return wordsOfCall(name, [full(first)], rest)
   if (name !== 'batch') return wordsOfCall(name, first.map(full), rest)
-  const keys = first.map((operation) => full(operation?.key))
-  const changes = first.map((operation) =>
+  const keys = first.map((operation) => fullKeyOf(prefix, operation))
+  const operations = first.map((given) => (given instanceof BoundOperation ? given.operation : given))
+  const changes = operations.map((operation) =>
     operation?.type === 'put' ? operation.value : { [operation?.type]: operation?.by ?? true },
   )
   return wordsOfCall(name, keys, [changes, ...rest])

@@ -4,6 +4,7 @@
  */
 
 import type { Client } from '../../src/client/client.ts'
+import { closeAtOnce } from '../../src/client/client-parts.ts'
 import type { LinkEvents, Transport } from '../../src/core/ports.ts'
 import type { Network } from '../network/network.ts'
 
@@ -49,7 +50,7 @@ export class MainRun {
   adopt(place: string, client: Pick<Client, 'close'>): void {
     this.#clients.set(place, client)
     if (this.#state === 'paused') this.#holdLinks()
-    if (this.#state === 'exited') void client.close()
+    if (this.#state === 'exited') void closeAtOnce(client)
   }
 
   /** A timer can still be cancelled while a pause holds it back. */
@@ -101,7 +102,7 @@ export class MainRun {
   /** `main` has ended. The timers and links keep working, since the clients need them to say goodbye. */
   exit(): void {
     this.#become('exited')
-    for (const client of this.#clients.values()) void client.close()
+    for (const client of this.#clients.values()) void closeAtOnce(client)
   }
 
   #become(state: State): void {

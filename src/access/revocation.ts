@@ -4,7 +4,8 @@
  */
 
 import { REVOKED_PREFIX } from '../core/model/key.ts'
-import { AHEAD_SECONDS_MAX, TOKEN_SECONDS_MAX, type Token } from './token.ts'
+import type { Token } from './token.ts'
+import { AHEAD_SECONDS_MAX, TOKEN_SECONDS_MAX } from './token-limits.ts'
 
 export { REVOKED_PREFIX }
 

@@ -1,8 +1,8 @@
 /** The rights of a client. Access to data is granted by key prefix. */
 
 import { HearsayError } from '../core/errors.ts'
-import { collectionKeyOf } from '../core/model/hidden-key.ts'
-import { isHistoryKey } from '../core/model/history-key.ts'
+import { collectionKeyOf, escaped } from '../core/model/hidden-key.ts'
+import { GAP_REPORTS, isHistoryKey, isHistoryRange, REVISIONS } from '../core/model/history-key.ts'
 import { compareKeys, RESERVED_PREFIX } from '../core/model/key.ts'
 import { type KeyRange, prefixRange } from '../core/model/key-range.ts'
 
@@ -24,7 +24,7 @@ export const ALL_RIGHTS: Rights = { read: [''], write: [''], status: true, admin
 
 export const NO_RIGHTS: Rights = { read: [], write: [], status: false, admin: false }
 
-/** The history has values of any key, so it needs the right to read all keys. */
+/** The history has values of any key, so outside of `mayScan` it needs the right to read all keys. */
 export function mayRead({ read, write, admin }: Rights, key: string): boolean {
   const shown = isHistoryKey(key) ? '' : key
   return admin || [...read, ...write].some((prefix) => shown.startsWith(prefix))
@@ -40,6 +40,19 @@ export function mayReadRange(rights: Rights, range: KeyRange): boolean {
   const collection = collectionKeyOf(range)
   if (collection !== undefined) return mayRead(rights, collection)
   return admin || [...read, ...write].some((prefix) => contains(prefixRange(prefix), range))
+}
+
+/** Like `mayReadRange`, but a scan may also read the revisions and the gaps of a readable prefix. */
+export function mayScan(rights: Rights, range: KeyRange): boolean {
+  if (mayReadRange(rights, range)) return true
+  if (!isHistoryRange(range)) return false
+  const starts = [...rights.read, ...rights.write].flatMap((prefix) => [
+    REVISIONS + escaped(prefix),
+    GAP_REPORTS + prefix,
+  ])
+  // The lower bound alone selects a report on gaps, even if it lies beyond the upper one.
+  const from = range.gte ?? range.gt ?? ''
+  return starts.some((start) => from.startsWith(start) && contains(prefixRange(start), range))
 }
 
 export function mayWrite({ write, admin }: Rights, key: string): boolean {

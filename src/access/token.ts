@@ -9,18 +9,15 @@ import { parseJson } from '../core/model/json-text.ts'
 import { utf8Length } from '../core/model/key.ts'
 import type { Rights } from './rights.ts'
 import type { Secret, Secrets } from './secret.ts'
+import { AHEAD_SECONDS_MAX, isTokenName, TOKEN_SECONDS_MAX } from './token-limits.ts'
 
-/** The maximum lifetime of a token. */
-export const TOKEN_SECONDS_MAX: number = 400 * 86_400
-/** How far the clock of a token's issuer may be ahead. */
-export const AHEAD_SECONDS_MAX = 60
+export { AHEAD_SECONDS_MAX, isTokenName, TOKEN_SECONDS_MAX }
 
 /** Reasons of `checkToken`. It judges the times only if the signature is valid. */
 export const UNKNOWN_SIGNER = 'it was not signed with a secret of this node'
 export const EXPIRED = 'it has expired, according to the clock of this node'
 export const NOT_YET_VALID = 'it is not valid yet, according to the clock of this node'
 const TOKEN_LETTERS_MAX = 4_096
-const NAME_LETTERS_MAX = 256
 const PREFIXES_MAX = 64
 /** 84 bits. */
 const SHORT_NAME_LETTERS = 14
@@ -95,10 +92,6 @@ export function isSignedInPlaceOfSecret(text: string): boolean {
   const { sub, admin, iat, exp } = decoded(text.split('.')[1] ?? '') ?? {}
   const lastsAnHour = isSeconds(iat) && isSeconds(exp) && Math.round(exp - iat) === 3_600
   return sub === 'secret' && admin === true && lastsAnHour
-}
-
-export function isTokenName(name: unknown): name is string {
-  return typeof name === 'string' && name.length >= 1 && name.length <= NAME_LETTERS_MAX && utf8Length(name) >= 0
 }
 
 /** Returns the token, or the reason why the claims are invalid. `now` is in Unix seconds. */

@@ -6,6 +6,7 @@
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { type TemporalDuration, wholeMs } from '../client/calls/durations.ts'
 import { asInternalRead } from '../client/calls/internal-read.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
@@ -40,8 +41,13 @@ export class CircuitBreaker {
   #silentMs = 0
   #timer: ReturnType<typeof setInterval> | undefined
 
-  /** `timeoutMs` is the adapter's option. `defaultMs` applies if the application has set no timeout at all. */
-  constructor(store: Pick<Store<unknown>, 'has'>, timeoutMs?: number, defaultMs: number = SILENCE_MS_DEFAULT) {
+  /** `timeout` is the adapter's option. `defaultMs` applies if the application has set no timeout at all. */
+  constructor(
+    store: Pick<Store<unknown>, 'has'>,
+    timeout?: number | TemporalDuration,
+    defaultMs: number = SILENCE_MS_DEFAULT,
+  ) {
+    const timeoutMs = wholeMs(timeout)
     const isValid = timeoutMs === undefined || (typeof timeoutMs === 'number' && timeoutMs > 0)
     if (!isValid) throw invalidArgument('timeout must be a number of ms above 0')
     const { givenTimeoutMs = 0, defaultTimeoutMs = Number.POSITIVE_INFINITY } = settingsOf(store)

@@ -8,6 +8,8 @@
  * @module hearsay/rate-limit
  */
 
+import { wholeMs } from '../client/calls/durations.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import { asInternalRead } from '../client/calls/internal-read.ts'
 import { callRules, checkOptions, LENIENT, ruleFor, uses, warns } from '../client/calls/option-rules.ts'
 import { json } from '../client/codecs/codec.ts'
@@ -82,9 +84,9 @@ export class RateLimitStore {
   readonly #unsent = new UnsentWrites()
 
   /** With `passOnStoreError`, calls wait 1,000 ms unless the adapter or its client has a `timeout`. */
-  constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', options: OutageOptions = {}) {
+  constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', options: Flexible<OutageOptions> = {}) {
     checkOptions(OPTIONS, options)
-    const { timeout } = options
+    const timeout = wholeMs(options.timeout)
     this.#store = store.sub(prefix, json)
     this.prefix = settingsOf(this.#store).prefix ?? prefix
     this.#timeoutMs = timeout

@@ -11,6 +11,8 @@
 import type { SessionData } from 'express-session'
 import { Store as ExpressStore } from 'express-session'
 import { isWhole } from '../client/calls/call-options.ts'
+import { wholeMs } from '../client/calls/durations.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import { callRules, checkOptions, STRICT, uses } from '../client/calls/option-rules.ts'
 import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
@@ -60,12 +62,14 @@ export class SessionStore extends ExpressStore {
   #hasWarned = false
 
   /** Throws `ERR_INVALID_ARGUMENT` for wrong options. */
-  constructor(store: Pick<Store<unknown>, 'sub'>, options: SessionStoreOptions = {}) {
+  constructor(store: Pick<Store<unknown>, 'sub'>, options: Flexible<SessionStoreOptions> = {}) {
     super()
     checkOptions(OPTIONS, options)
-    const { prefix = 'session/', ttl: ttlMs = DAY_MS, touchAfter: touchAfterMs = 0, timeout } = options
-    if (!isWhole(ttlMs, 1)) throw invalidArgument('ttl must be a whole number of ms above 0')
-    if (!isWhole(touchAfterMs, 0)) throw invalidArgument('touchAfter must be a whole number of ms, 0 or more')
+    const { prefix = 'session/', ttl = DAY_MS, touchAfter = 0, timeout } = options
+    const ttlMs = wholeMs(ttl)
+    const touchAfterMs = wholeMs(touchAfter)
+    if (!isWhole(ttlMs, 1)) throw invalidArgument('ttl must be a number of ms above 0')
+    if (!isWhole(touchAfterMs, 0)) throw invalidArgument('touchAfter must be a number of ms, 0 or more')
     const own = store.sub(prefix, json)
     this.#breaker = new CircuitBreaker(own, timeout)
     this.#sessions = new StoredSessions(own, { deadline: this.#breaker.deadline, ttlMs, touchAfterMs })

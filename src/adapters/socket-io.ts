@@ -20,6 +20,8 @@ import {
   MessageType,
 } from 'socket.io-adapter'
 import { inCallerContext } from '../client/calls/caller-context.ts'
+import { wholeMs } from '../client/calls/durations.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import { asInternalRead } from '../client/calls/internal-read.ts'
 import { callRules, checkOptions, LENIENT, ruleFor, uses, warns } from '../client/calls/option-rules.ts'
 import { bytes } from '../client/codecs/codec.ts'
@@ -54,15 +56,17 @@ const OPTIONS = callRules<ClusterAdapterOptions & OutageOptions>('createAdapter'
  */
 export function createAdapter(
   store: Pick<Store<unknown>, 'sub'>,
-  options: ClusterAdapterOptions & OutageOptions = {},
+  options: Flexible<ClusterAdapterOptions & OutageOptions> = {},
 ): (namespace: { readonly name: string }) => ClusterAdapter {
   checkOptions(OPTIONS, options)
   const channels = store.sub('socket.io', bytes)
   const breaker = new CircuitBreaker(channels, options.timeout)
   const router = new ChannelRouter(subscriberOf(channels), '/')
+  const heartbeats = Object.entries(options).filter(([name]) => name.startsWith('heartbeat'))
+  const settings = { ...options, ...Object.fromEntries(heartbeats.map(([name, ms]) => [name, wholeMs(ms)])) }
   // socket.io calls this with `new`, so it cannot be an arrow function.
   return function adapterOf(namespace) {
-    return new HearsayAdapter(namespace, channels, router, breaker, options)
+    return new HearsayAdapter(namespace, channels, router, breaker, settings as ClusterAdapterOptions)
   }
 }
 

@@ -34,6 +34,8 @@ export interface ClientParts<V> {
   >
   /** Number of watches, mirrors and subscriptions. */
   readonly streams: number
+  /** Makes `close` fail the pending calls instead of completing them. */
+  abandonCalls(): void
 }
 
 /** A global symbol, because a bundle may contain several copies of this module. */
@@ -43,4 +45,13 @@ export function partsOf<V>(client: object): ClientParts<V> {
   const parts = (client as { readonly [CLIENT_PARTS]?: ClientParts<V> })?.[CLIENT_PARTS]
   if (parts === undefined) throw invalidArgument('the first argument is the client that connect returns')
   return parts
+}
+
+/** Closes a client whose pending calls must not complete, because a person has interrupted them or their node is gone. */
+export function closeAtOnce(client: {
+  close(): Promise<void>
+  readonly [CLIENT_PARTS]?: ClientParts<unknown>
+}): Promise<void> {
+  client[CLIENT_PARTS]?.abandonCalls()
+  return client.close()
 }

@@ -7,7 +7,7 @@ import { kindOf } from './codecs/kinds.ts'
 export const URLS_MAX = 256
 
 /** Returns `ws://` and `wss://` addresses. Throws `ERR_INVALID_ARGUMENT`. */
-export function toUrls(urls: string | readonly string[]): readonly string[] {
+export function toUrls(urls: string | URL | readonly (string | URL)[]): readonly string[] {
   if (isUrl(urls)) return [toUrl(urls)]
   const list: readonly unknown[] = typeof urls === 'string' ? splitUrls(urls) : urls
   if (!Array.isArray(list) || list.length === 0 || list.length > URLS_MAX) {
@@ -25,7 +25,7 @@ function splitUrls(text: string): readonly string[] {
   return parts.every(isAddress) && !/[@?]/.test(text) ? parts : [text]
 }
 
-function isUrl(value: unknown): boolean {
+function isUrl(value: unknown): value is URL {
   return kindOf(value) === 'URL'
 }
 

@@ -1,15 +1,14 @@
 /** A scan for tools, which may read so slowly that the node drops their snapshot. */
 
 import { HearsayError } from '../core/errors.ts'
-import type { Client } from './client.ts'
-import type { ScanOptions, StoreEntry } from './store/store.ts'
+import type { ScanOptions, Store, StoreEntry } from './store/store.ts'
 
 /**
  * Scans a range to its end. If the node drops the snapshot of the scan, a new scan continues after the last key, with a
  * later snapshot.
  */
 export async function* scanToEnd(
-  client: Client<Uint8Array>,
+  client: Pick<Store<Uint8Array>, 'scan'>,
   options: ScanOptions,
 ): AsyncIterableIterator<StoreEntry<Uint8Array>> {
   let { limit, gt, gte, lt, lte, ...rest } = options

@@ -5,6 +5,7 @@
 
 import { invalidArgument } from '../core/errors.ts'
 import { inCallerContext } from './calls/caller-context.ts'
+import { toUnsubscribe, type Unsubscribe } from './calls/unsubscribe.ts'
 import type { StatusChange } from './connection/connection.ts'
 
 type Listener = (change: StatusChange) => void
@@ -13,13 +14,13 @@ export class StatusListeners {
   /** One object for each call of `add`, because two parts of a program may add the same function. */
   readonly #entries = new Set<{ readonly listener: Listener }>()
 
-  add(listener: Listener): () => void {
+  add(listener: Listener): Unsubscribe {
     if (typeof listener !== 'function') throw invalidArgument('onStatus needs a function')
     const entry = { listener: inCallerContext(listener) }
     this.#entries.add(entry)
-    return () => {
+    return toUnsubscribe(() => {
       this.#entries.delete(entry)
-    }
+    })
   }
 
   /** Errors of a listener are ignored, like those of the option `onStatus`: a lost connection never throws. */

@@ -30,11 +30,23 @@ export type { ConflictsOptions, HistoryOptions, PrefixMemoryOptions } from './ad
 export type { CallOptions } from './calls/call-options.ts'
 export type { TracedCall } from './calls/call-tracing.ts'
 export type { DisposableIterator } from './calls/disposable-iterator.ts'
+export type { TemporalDuration } from './calls/durations.ts'
+export type { Flexible } from './calls/flexible.ts'
 export type { RangeOptions } from './calls/range-options.ts'
+export type { Unsubscribe } from './calls/unsubscribe.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'
 export { type StandardSchema, withSchema } from './codecs/schema-codec.ts'
 export type { DecodeOptions } from './codecs/value-decoder.ts'
 export type { Elections, Lease, LeaseHolder, LeaseOptions, LeaseStatesOptions } from './leases/lease.ts'
+export {
+  type HistoryGap,
+  type KeyHistory,
+  type KeyRevision,
+  type ReadHistoryOptions,
+  type RecordedValue,
+  readHistory,
+} from './read-history.ts'
+export type { Revocation } from './revoke.ts'
 export type {
   AddOptions,
   AgreeOptions,
@@ -68,6 +80,7 @@ export type {
   SnapshotMirror,
   Store,
   StoreEntry,
+  StoreOperation,
   SubscribeOptions,
   Subscription,
   TokenOptions,
@@ -81,4 +94,5 @@ export type {
   WriteOptions,
   Written,
 } from './store/store.ts'
+export { formatVersion, parseVersion, timeOfVersion } from './versions.ts'
 export type { VoterCommands, VotersOptions } from './voters.ts'

@@ -3,14 +3,18 @@
  * tests pass virtual ones.
  */
 
-import type { Clock, Timers } from '../core/ports.ts'
+import type { Clock } from '../core/ports.ts'
+import type { ClientTimers } from './store/running-calls.ts'
 
 /**
  * Captured at import, before an application's tests can install fake timers that would stop the client from sending.
  */
 const { setImmediate: endTurn = (call: () => void): unknown => setTimeout(call, 0) } = globalThis
 
-export const universalTimers: Timers = {
+const { setTimeout: setRealTimeout } = globalThis
+
+export const universalTimers: ClientTimers = {
+  unfaked: { after: (ms, call) => void setRealTimeout(call, ms) },
   after(ms, call) {
     const timer = setTimeout(call, ms)
     // Fake timers may be installed or removed meanwhile, and only the matching function can cancel this timer.

@@ -1,6 +1,7 @@
 /** The operator commands that name the voters, for `Admin` and for an embedded node. */
 
 import type { CallOptions } from './calls/call-options.ts'
+import type { Flexible } from './calls/flexible.ts'
 
 /** Only odd numbers of distinct voters are allowed, since one more voter would tolerate no additional failure. */
 export function isVoterCount(names: readonly string[]): boolean {
@@ -31,19 +32,19 @@ export interface VoterCommands {
    * A node that a seed rejects names no first voters: a client gets `ERR_NO_VOTERS`, and an embedded node waits. On a node
    * that is merely cut off from its cluster, this call can create a second set of voters.
    */
-  setVoters(names: readonly string[], options?: VotersOptions): Promise<void>
+  setVoters(names: readonly string[], options?: Flexible<VotersOptions>): Promise<void>
   /**
    * Lets the cluster choose its voters from now on, so that they follow its membership. Leases and saved state are kept. A
    * cluster without voters names its first ones. `ERR_TIMEOUT`: too few voters answered, and unless the error has
    * `maybeApplied`, nothing has changed. `ERR_NO_MAJORITY`: the cluster cannot select its first voters yet.
    * `ERR_NO_VOTERS`: it never will, because a seed rejects the node.
    */
-  autoVoters(options?: CallOptions): Promise<void>
+  autoVoters(options?: Flexible<CallOptions>): Promise<void>
   /**
    * Replaces the voter `former` with the member `next`, and resolves once `next` is voting. Fails with
    * `ERR_NO_SUCH_MEMBER` if `former` is not a voter. After `ERR_NO_MAJORITY`, `next` or too many of the other voters were absent,
    * and nothing has changed. After `ERR_TIMEOUT`, `next` has become a voter, but is still recovering its predecessor's
    * promises from the others.
    */
-  replaceVoter(former: string, next: string, options?: CallOptions): Promise<void>
+  replaceVoter(former: string, next: string, options?: Flexible<CallOptions>): Promise<void>
 }

@@ -5,7 +5,7 @@
 
 import { withPlaceholders } from '../client/calls/placeholders.ts'
 import type { Client, Connect } from '../client/client.ts'
-import { partsOf } from '../client/client-parts.ts'
+import { closeAtOnce, partsOf } from '../client/client-parts.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { CONNECT_TIMEOUT_MS } from '../client/connection/dial-backoff.ts'
 import type { StoreEntry } from '../client/store/store.ts'
@@ -145,7 +145,7 @@ export class ClusterViews {
     const isLate = code === 'ERR_UNREACHABLE' || code === 'ERR_TIMEOUT'
     const isProgressing = clock.monoMs() - Math.max(link.dialProgressMs, link.heardMs) < CONNECT_TIMEOUT_MS
     if (isLate && isProgressing && link.refusal === undefined) return
-    void client.close()
+    void closeAtOnce(client)
     this.#clients.delete(url)
   }
 
@@ -153,7 +153,7 @@ export class ClusterViews {
     for (const [url, client] of this.#clients) {
       if (urls.has(url)) continue
       this.#clients.delete(url)
-      void client.close()
+      void closeAtOnce(client)
     }
   }
 }

@@ -2,6 +2,8 @@
 
 import { resolve } from 'node:path'
 import { readSecrets } from '../access/secret.ts'
+import { withWholeMs } from '../client/calls/durations.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { MESH_MAX } from '../core/membership/topology.ts'
 import { checkSettings, type NodeSettings, parseListen } from '../node/node-options.ts'
@@ -41,7 +43,7 @@ export type LocalClusterOptions = LocalNodeOptions & {
   /** A folder that keeps the data, and the logs of the latest start. Default: a temporary one, which is removed. */
   readonly dir?: string | undefined
   /** Options of single nodes, such as `{ n3: { zone: 'west' } }`. They override those for all nodes. */
-  readonly perNode?: Readonly<Record<string, LocalNodeOptions>> | undefined
+  readonly perNode?: Readonly<Record<string, Flexible<LocalNodeOptions>>> | undefined
 }
 
 export interface ClusterSettings {
@@ -52,7 +54,7 @@ export interface ClusterSettings {
 }
 
 /** Throws `ERR_INVALID_ARGUMENT`. */
-export function checkClusterOptions(options: LocalClusterOptions): ClusterSettings {
+export function checkClusterOptions(options: Flexible<LocalClusterOptions>): ClusterSettings {
   if (!isObject(options)) throw invalidArgument('startCluster takes an object, as in startCluster({ nodes: 3 })')
   const { nodes: count = LOCAL_NODES_DEFAULT, dir, perNode = {}, ...common } = options
   if (!Number.isInteger(count) || count < 1 || count > LOCAL_NODES_MAX)
@@ -68,7 +70,10 @@ export function checkClusterOptions(options: LocalClusterOptions): ClusterSettin
   return { dir: dir && resolve(dir), nodes }
 }
 
-function checkNodeOptions({ secret, resp, ...given }: LocalNodeOptions, names: readonly string[]): ServeOptions {
+function checkNodeOptions(
+  { secret, resp, ...given }: Flexible<LocalNodeOptions>,
+  names: readonly string[],
+): ServeOptions {
   for (const [name, value] of Object.entries(given)) {
     if (Object.hasOwn(RESERVED, name)) throw invalidArgument(`a local cluster has no option ${name}: ${RESERVED[name]}`)
     // A flag would split or trim such an item, and a shorter prefix would evict or record other keys.
@@ -77,12 +82,12 @@ function checkNodeOptions({ secret, resp, ...given }: LocalNodeOptions, names: r
   }
   if (secret !== undefined && typeof secret !== 'string') throw invalidArgument('secret must be a string')
   if (secret !== undefined) readSecrets(secret, 'secret')
-  const settings = { ...given, resp: redisAddressOf(resp) }
+  const settings = { ...withWholeMs(given), resp: redisAddressOf(resp) }
   // The real seeds are known only with the ports.
   checkSettings({ ...settings, seeds: [`${LOOPBACK}:1`] })
   checkNames('voters', given.voters ?? [], names)
   checkNames('stalenessFrom', given.stalenessFrom ?? [], names)
-  return { ...settings, secret }
+  return { ...settings, secret } as ServeOptions
 }
 
 function redisAddressOf(resp: LocalNodeOptions['resp']): string | undefined {

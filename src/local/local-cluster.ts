@@ -1,8 +1,9 @@
 /** `startCluster` and its result: a group of real nodes behind the calls that the simulator has too. */
 
 import { readFileSync } from 'node:fs'
+import type { Flexible } from '../client/calls/flexible.ts'
 import type { Client, ConnectOptions } from '../client/client.ts'
-import { partsOf } from '../client/client-parts.ts'
+import { closeAtOnce, partsOf } from '../client/client-parts.ts'
 import { HearsayError } from '../core/errors.ts'
 import { until } from '../platform/poll.ts'
 import { sleep } from '../platform/real-timers.ts'
@@ -70,7 +71,7 @@ export interface LocalCluster extends TestCluster, AsyncDisposable {
  * Rejects with `ERR_INVALID_ARGUMENT`, `ERR_FOLDER_IN_USE`, `ERR_TIMEOUT`, or the error of a node that cannot start. No
  * process then remains.
  */
-export async function startCluster(options: LocalClusterOptions = {}): Promise<LocalCluster> {
+export async function startCluster(options: Flexible<LocalClusterOptions> = {}): Promise<LocalCluster> {
   return new RunningCluster(await openGroup(checkClusterOptions(options)))
 }
 
@@ -175,7 +176,7 @@ class RunningCluster implements LocalCluster {
   async #close(): Promise<void> {
     await this.#partitions.warnOfBridges()
     // A client first releases its leases, which can take long if its node is paused or has no quorum.
-    for (const client of this.#clients) void client.close()
+    for (const client of this.#clients) void closeAtOnce(client)
     await until(RELEASE_WAIT_MS, () => this.#clients.every(({ status }) => status === 'closed'))
     await Promise.all([this.#closeGroup(), ...this.#clients.map((client) => partsOf(client).bytes.close())])
   }

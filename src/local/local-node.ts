@@ -7,6 +7,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import type { Client } from '../client/client.ts'
+import { closeAtOnce } from '../client/client-parts.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
@@ -232,7 +233,7 @@ export class LocalNode {
   #noteEnd(run: Run, how: string): void {
     this.#run = undefined
     this.#endPause(run)
-    void run.client?.close()
+    if (run.client !== undefined) void closeAtOnce(run.client)
     if (run.ending !== undefined) this.#down = { kind: 'down', why: `${run.ending} (${how})` }
     // The node ended by request, as after `leave`.
     else if (how === CLEAN_EXIT) this.#down = { kind: 'down', why: ENDED_NORMALLY }

@@ -3,6 +3,8 @@
  * that uses only this type runs unchanged on both.
  */
 
+import { wholeMs } from '../client/calls/durations.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import { warnOnce } from '../client/calls/warnings.ts'
 import type { Client, ConnectOptions } from '../client/client.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
@@ -30,7 +32,7 @@ export interface TestCluster {
    * it also fails over to the other members. A partition never separates it from the given nodes, but while it is
    * connected, it cannot reach a discovered node on another side. So its agreed calls fail in a minority.
    */
-  connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
+  connect<V = unknown>(nodes?: string | readonly string[], options?: Flexible<ConnectOptions<V>>): Client<V>
   /**
    * Cuts the links between these groups of nodes, in addition to earlier partitions. A node in no group is isolated.
    * The result is a function that ends only this partition.
@@ -54,7 +56,7 @@ export interface TestCluster {
    * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count, but
    * members that you have added to a local cluster do. Rejects with an `ERR_TIMEOUT` that says which nodes differ.
    */
-  converged(options?: ConvergedOptions): Promise<void>
+  converged(options?: Flexible<ConvergedOptions>): Promise<void>
 }
 
 /** The data of a running node. `fingerprint` is `undefined` while the node does not serve. */
@@ -110,13 +112,14 @@ export function checkGroups(groups: readonly (readonly string[])[], names: reado
 }
 
 /** Checks the argument of `converged`, and returns its timeout in ms. Throws `ERR_INVALID_ARGUMENT`. */
-export function convergedTimeoutOf(options: ConvergedOptions = {}): number {
+export function convergedTimeoutOf(options: Flexible<ConvergedOptions> = {}): number {
   const isObject = typeof options === 'object' && options !== null
   if (!isObject || Object.keys(options).some((name) => name !== 'timeout'))
     throw invalidArgument('converged has only the option timeout, as in converged({ timeout: 5_000 })')
   const { timeout = CONVERGED_TIMEOUT_MS } = options
-  checkMs('timeout', timeout)
-  return timeout
+  const timeoutMs = wholeMs(timeout)
+  checkMs('timeout', timeoutMs)
+  return timeoutMs
 }
 
 /** Throws `ERR_INVALID_ARGUMENT`. */

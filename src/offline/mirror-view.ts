@@ -4,6 +4,7 @@
  */
 
 import { inCallerContext } from '../client/calls/caller-context.ts'
+import { toUnsubscribe, type Unsubscribe } from '../client/calls/unsubscribe.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 
 /** The longest interval between checks for expired values. */
@@ -75,9 +76,9 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     return 'OfflineMirror'
   }
 
-  readonly subscribe = (listener: (key: string) => void): (() => void) => {
+  readonly subscribe = (listener: (key: string) => void): Unsubscribe => {
     this.#listeners.set(listener, inCallerContext(listener))
-    return () => this.#listeners.delete(listener)
+    return toUnsubscribe(() => this.#listeners.delete(listener))
   }
 
   /** Sets or removes the visible value of a key. Returns whether it has changed. */

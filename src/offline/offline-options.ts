@@ -1,6 +1,7 @@
 /** The types of `hearsay/offline`, and the checks of its options. */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import type { Flexible } from '../client/calls/flexible.ts'
 import {
   type CallTable,
   callRules,
@@ -108,7 +109,7 @@ export interface OfflineMirror<V = unknown> extends Mirror<V> {
    * nothing has changed. After `ERR_DISK_FULL`, `ERR_DISK_FAILED`, `ERR_FOLDER_IN_USE` (another program has opened the
    * store) or `ERR_FOLDER_UNUSABLE`, the change has taken effect in memory, and the device keeps trying to save it.
    */
-  set(key: string, value: V, options?: { readonly ttl?: number | undefined }): Promise<void>
+  set(key: string, value: V, options?: Flexible<{ readonly ttl?: number | undefined }>): Promise<void>
   /** Deletes a key, with the same behaviour as `set`. Deleting a missing key is not an error. */
   delete(key: string): Promise<void>
   /** All values in a `Map` that stays the same object until one of them, or `unsent`, changes. For lists in React and Vue. */
@@ -123,7 +124,7 @@ export interface OfflineMirror<V = unknown> extends Mirror<V> {
    * otherwise rejects with that error. `ERR_NOT_ALLOWED` and `ERR_OVERLOADED` mean that no change is unsent, but the
    * node refuses the mirror's watch.
    */
-  sync(options?: CallOptions): Promise<void>
+  sync(options?: Flexible<CallOptions>): Promise<void>
   /** The reason why the device currently cannot save everything, or `undefined` if it can. */
   readonly storageError: HearsayError | undefined
   /**

@@ -1,9 +1,9 @@
 /** Finds the oldest change that an earlier revert has undone. */
 
+import type { ListedRevision } from '../client/revision-list.ts'
 import type { KeyState, Revision } from '../core/history/revision.ts'
 import { type Increments, joined, NO_INCREMENTS } from './increments.ts'
 import { countOf, isNegligible, isSameExpiry, isSameValue, magnitudeOf } from './key-states.ts'
-import type { ListedRevision } from './revision-list.ts'
 
 /** The place between two neighbouring revisions of a key. */
 export interface Boundary {

@@ -1,21 +1,10 @@
-/** Asks a node where its history is incomplete, and what that means for a revert. */
+/** What the gaps of the history mean for a revert. */
 
-import type { Client } from '../client/client.ts'
-import { HearsayError } from '../core/errors.ts'
 import type { GapCause, GapReport } from '../core/history/gap-report.ts'
-import { decodeJson, overlaps } from '../core/history/manifest.ts'
-import { namedPartOf } from '../core/history/revision.ts'
-import { GAP_REPORTS } from '../core/model/history-key.ts'
+import { overlaps } from '../core/history/manifest.ts'
 import type { Selection } from './selection.ts'
 
 const SKIPS: readonly GapCause[] = ['memory', 'disk', 'batch', 'outdatedMember']
-
-export async function readGapReport(client: Client<Uint8Array>, prefix: string): Promise<GapReport> {
-  const [entry] = await client.scan({ prefix: GAP_REPORTS + namedPartOf(prefix) }).toArray()
-  if (entry === undefined)
-    throw new HearsayError('ERR_PROTOCOL', 'the node has sent no report on the gaps of its history')
-  return decodeJson(entry.value)
-}
 
 /** Whether writes of the period are known to have no revision, rather than only suspected. */
 export function lacksRevisions({ prefixes, gaps }: GapReport, { fromMs, toMs }: Selection): boolean {

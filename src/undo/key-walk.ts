@@ -6,13 +6,13 @@
  * follows a set of rewinds, which nearly always has one member.
  */
 
+import type { ListedRevision } from '../client/revision-list.ts'
 import type { GapReport } from '../core/history/gap-report.ts'
 import type { Revision } from '../core/history/revision.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { type Boundary, EarlierRevert } from './earlier-revert.ts'
 import { type Increments, incrementsBetween, isUnseenBy, joined, NO_INCREMENTS } from './increments.ts'
 import { hasExpired, isSameValue, magnitudeOf } from './key-states.ts'
-import type { ListedRevision } from './revision-list.ts'
 import { type DeadEnd, isSameResult, type Rewind } from './rewind.ts'
 import { isToBeUndone, type Selection } from './selection.ts'
 

@@ -1,9 +1,9 @@
 /** An undo says, from the history alone, what a key would hold without its selected changes. */
 
+import type { ListedRevision } from '../client/revision-list.ts'
 import type { GapReport } from '../core/history/gap-report.ts'
 import { mayMissLaterChanges } from './gaps.ts'
 import { KeyWalk } from './key-walk.ts'
-import type { ListedRevision } from './revision-list.ts'
 import type { DeadEnd, Rewind } from './rewind.ts'
 import type { Selection } from './selection.ts'
 

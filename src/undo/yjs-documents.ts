@@ -2,7 +2,7 @@
 
 import { documentOf, KEY_PREFIX } from '../adapters/yjs/piece-keys.ts'
 import type { Client } from '../client/client.ts'
-import { listRevisions } from './revision-list.ts'
+import { listRevisions } from '../client/revision-list.ts'
 import { isSelected, type Scope } from './selection.ts'
 import type { Undo } from './undo.ts'
 

@@ -109,7 +109,7 @@ describe('an adapter whose node is away', () => {
     const { time } = virtual()
     const later = (ms: number) => new Promise<boolean>((resolve) => time.after(ms, () => resolve(true)))
     const has: Store<unknown>['has'] = (_, { timeout = 0 } = {}) =>
-      timeout < 400 ? Promise.reject(new Error('too late')) : later(400)
+      Number(timeout) < 400 ? Promise.reject(new Error('too late')) : later(400)
     const slow = new CircuitBreaker({ has }).run(() => later(5_000))
     await pass(time, 5_000)
     expect(await slow).toBe(true)

@@ -67,7 +67,7 @@ it.each(['revert  --since 1h', 'history  --erase'])('%s says that an empty prefi
 })
 
 describe('with tokens', () => {
-  it('reading needs all keys, and erasing needs admin', async () => {
+  it('reading needs the right to read the prefix, and erasing needs admin', async () => {
     const node = await startNode({ ...RECORDING, secret })
     await node.put('shop/k', 'confidential')
     const [stored = ''] = await node.keys(REVISIONS).toArray()
@@ -76,6 +76,8 @@ describe('with tokens', () => {
     await expect(narrow.keys(REVISIONS).toArray()).rejects.toMatchObject(refused)
     await expect(narrow.get(stored)).rejects.toMatchObject(refused)
     expect(await narrow.keys('\u{10ffff}').toArray()).toEqual([])
+    const shop = { env: { HEARSAY_TOKEN: await node.token({ name: 'shop', read: 'shop/' }) } }
+    expect((await at(node, 'history shop/', shop)).stdout).toContain('confidential')
     const env = { HEARSAY_TOKEN: await node.token({ name: 'wide', write: [''] }) }
     expect((await at(node, 'history', { env })).stdout).toContain('confidential')
     expect(await at(node, 'history --erase --yes', { env })).toEqual(ends(5, 'admin'))

@@ -1,7 +1,7 @@
 /** The paged reads whose types are disposable really end at the end of an `await using` block. */
 
 import { expect, it } from 'vitest'
-import type { Client, DisposableIterator } from '../../src/client/index.ts'
+import { type Client, type DisposableIterator, readHistory } from '../../src/client/index.ts'
 import { SCAN_PAGE_ENTRIES } from '../../src/client/store/scan-pages.ts'
 import type { HearsayNode } from '../../src/index.ts'
 import { startClient, startNode } from '../support/nodes.ts'
@@ -15,6 +15,8 @@ const READS: Record<string, (kv: Client, node: HearsayNode) => DisposableIterato
   'the merged types': (kv) => kv.admin.mergedTypes(),
   'a backup of a client': (kv) => kv.admin.backup(),
   'a backup of a node': (_, node) => node.backup(),
+  'the watch of a lease': (kv) => kv.watchLease('job'),
+  'a history': (kv) => readHistory(kv),
 }
 
 it.each(Object.entries(READS))('disposing of %s ends the iteration', async (_, read) => {
@@ -33,4 +35,17 @@ it('a client can abandon more scans than it may have open, if it disposes of the
     await using keys = kv.keys()
     expect(await keys.next()).toEqual({ done: false, value: 'k0' })
   }
+})
+
+it('disposing of a subscription to a mirror removes its listener', async () => {
+  const node = await startNode()
+  const mirror = await node.mirror().ready
+  const heard: string[] = []
+  {
+    using _subscription = mirror.subscribe((key) => heard.push(key))
+  }
+  const changed = new Promise((resolve) => mirror.subscribe(resolve))
+  await node.put('a', 1)
+  await changed
+  expect(heard).toEqual([])
 })

@@ -186,7 +186,7 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
   it('refuses an invalid ttl before anything changes', async () => {
     await using kv = await open(string)
     const refused = failsWith('ERR_INVALID_ARGUMENT')
-    for (const ttl of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 48 + 1, '5', null] as number[]) {
+    for (const ttl of [0, -1, -0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 48 + 1, '5', null] as number[]) {
       await expect(kv.put('a', 'x', { ttl })).rejects.toEqual(refused)
       const good = { type: 'put', key: 'a', value: 'x' } as const
       await expect(kv.batch([good, { ...good, ttl }])).rejects.toEqual(refused)

@@ -1,10 +1,10 @@
 /** The verdicts that need an old history, or sums of fractions. */
 
 import { expect, it } from 'vitest'
+import type { ListedRevision } from '../../src/client/revision-list.ts'
 import type { KeyState } from '../../src/core/history/revision.ts'
 import { liveEntry } from '../../src/core/model/entry.ts'
 import { HLC_PER_MS, unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
-import type { ListedRevision } from '../../src/undo/revision-list.ts'
 import { undosOf } from '../../src/undo/undo.ts'
 import { verdictOn } from '../../src/undo/verdict.ts'
 

@@ -3,6 +3,7 @@
  */
 
 import type { Client, ConnectOptions } from '../../client/client.ts'
+import { closeAtOnce } from '../../client/client-parts.ts'
 import { bytes } from '../../client/codecs/codec.ts'
 import { connect } from '../../client/connect.ts'
 import { connectWith, reloadingAccess } from '../../client/connect-with-secrets.ts'
@@ -34,4 +35,4 @@ export function openClient(
 }
 
 /** A client for each verb. */
-export const ownClients: Clients = { open: openClient, release: (client) => client.close() }
+export const ownClients: Clients = { open: openClient, release: closeAtOnce }

@@ -1,9 +1,8 @@
 /** `hearsay history --erase`: deletes the selected revisions, and says where their names or values remain. */
 
 import type { Client } from '../../client/client.ts'
+import { type ListedRevision, listRevisions, readGapReport } from '../../client/revision-list.ts'
 import { count } from '../../diagnosis/words.ts'
-import { readGapReport } from '../../undo/gaps.ts'
-import { type ListedRevision, listRevisions } from '../../undo/revision-list.ts'
 import { isSelected, type Scope } from '../../undo/selection.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { EXIT } from '../io/exit-codes.ts'

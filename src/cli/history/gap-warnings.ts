@@ -7,7 +7,7 @@ import { moment, namesOrCount } from '../../diagnosis/words.ts'
 import type { Selection } from '../../undo/selection.ts'
 
 export const HISTORY_HINTS = {
-  ERR_NOT_ALLOWED: 'reading the history needs the right to read all keys, and erasing it needs the right admin',
+  ERR_NOT_ALLOWED: 'reading the history needs the right to read the prefix, and erasing it needs the right admin',
   ERR_PROTOCOL: 'use the same version of hearsay for the nodes and this command',
 } as const
 

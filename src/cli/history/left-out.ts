@@ -1,7 +1,7 @@
 /** Notices changes that a selection narrowly misses, so that a slip in its flags does not pass for success. */
 
+import type { ListedRevision } from '../../client/revision-list.ts'
 import { listWords, moment } from '../../diagnosis/words.ts'
-import type { ListedRevision } from '../../undo/revision-list.ts'
 import { isInPeriod, isSelected, type Selection, writerOf } from '../../undo/selection.ts'
 
 /** Further writers are not named. */

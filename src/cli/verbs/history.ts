@@ -1,9 +1,8 @@
 /** `hearsay history`: lists or erases the recorded puts and deletes of keys. */
 
+import { type ListedRevision, listRevisions, readGapReport } from '../../client/revision-list.ts'
 import { nameOf } from '../../core/model/origin.ts'
 import { moment } from '../../diagnosis/words.ts'
-import { readGapReport } from '../../undo/gaps.ts'
-import { type ListedRevision, listRevisions } from '../../undo/revision-list.ts'
 import { isSelected } from '../../undo/selection.ts'
 import { defineVerb, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
@@ -30,7 +29,7 @@ export const history: Verb = defineVerb({
   name: 'history',
   summary: 'Show who changed keys, and what they held before.',
   details:
-    'Lists the puts and deletes that the nodes have recorded under their historyPrefixes, in key order, and the newest change of each key first. BY is the name of the token, and - stands for no token or no value. A change is marked as lost if a concurrent write replaced it. The table shortens long values, and --json does not. Increments, changes of elements, touches and expiries are not recorded.\n\nThe command warns if the history of the selected period may be incomplete. It needs the right to read all keys.\n\n--erase deletes the selected revisions from all nodes, after a confirmation. It needs the right admin. Their bytes remain in backups, and in logs until the next checkpoint.',
+    'Lists the puts and deletes that the nodes have recorded under their historyPrefixes, in key order, and the newest change of each key first. BY is the name of the token, and - stands for no token or no value. A change is marked as lost if a concurrent write replaced it. The table shortens long values, and --json does not. Increments, changes of elements, touches and expiries are not recorded.\n\nThe command warns if the history of the selected period may be incomplete. It needs the right to read PREFIX.\n\n--erase deletes the selected revisions from all nodes, after a confirmation. It needs the right admin. Their bytes remain in backups, and in logs until the next checkpoint.',
   operands: [{ name: 'PREFIX', describe: 'only keys that begin with this', optional: true }],
   flags: {
     ...SELECTION_FLAGS,

@@ -3,8 +3,9 @@
  * replicated to all nodes. It expires once every token that it covers has expired.
  */
 
-import { REVOKED_PREFIX, revocationOf } from '../../access/revocation.ts'
+import { REVOKED_PREFIX } from '../../access/revocation.ts'
 import { AHEAD_SECONDS_MAX, claimsOf, isTokenName } from '../../access/token.ts'
+import { latestMsOf, revokeTokens } from '../../client/revoke.ts'
 import { quoteWord, urlFlag } from '../../diagnosis/advised-commands.ts'
 import { duration, moment } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
@@ -31,18 +32,12 @@ export const revoke: Verb = defineVerb({
     if (warning !== undefined) io.warn(warning)
     if (!(await confirm(`end all present tokens of ${name} and of the names below it`, args.yes, io))) return EXIT.no
     const client = await clientOf(args, io)
-    // Any node may have just issued a token, so use the fastest clock among the nodes. This machine's clock is ignored:
-    // if it were hours ahead, new tokens of the name would be refused for hours.
-    const { nowMs, offsetsMs, clockIgnoredMs = 0 } = await client.admin.status()
-    const latestMs = nowMs + Math.max(0, ...Object.values(offsetsMs))
-    const aheadMs = Date.now() - latestMs
-    const key = REVOKED_PREFIX + name
-    const { until, value, ttl } = revocationOf(await client.get(key), latestMs, nowMs - clockIgnoredMs)
-    const { acks } = await client.put(key, value, { ack, ttl })
-    const validFromMs = Number.isFinite(until) ? Math.ceil(until * 1_000) : undefined
+    const status = await client.admin.status()
+    const aheadMs = Date.now() - latestMsOf(status)
+    const { validFromMs, acks } = await revokeTokens(client, name, status, { ack })
     const words = [`revoked ${plain(name)}`, ...ackLines(ack, acks)].join(', ')
     await io.result({ revoked: name, validFrom: validFromMs, acks: ack && acks }, words)
-    if (aheadMs > AHEAD_SECONDS_MAX * 1_000) io.warn(fastClockWarning(key, aheadMs))
+    if (aheadMs > AHEAD_SECONDS_MAX * 1_000) io.warn(fastClockWarning(REVOKED_PREFIX + name, aheadMs))
     if (!args.json && validFromMs !== undefined)
       io.tell(`\`hearsay token\` makes valid tokens of this name again from ${moment(validFromMs)} on`)
     return EXIT.ok

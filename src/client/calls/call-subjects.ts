@@ -13,9 +13,8 @@ export function subjectOfRange(storePrefix: string, given: unknown): Subject {
   return { prefix: typeof prefix === 'string' ? storePrefix + prefix : storePrefix }
 }
 
-/** `items` are keys, or the operations of a batch. */
 export function subjectOfKeys(storePrefix: string, items: unknown): Subject {
-  const keys: unknown[] = Array.isArray(items) ? items.map((item) => item?.key ?? item) : []
+  const keys: unknown[] = Array.isArray(items) ? items : []
   const [first = '', ...others] = keys.filter((key) => typeof key === 'string')
   return { prefix: storePrefix + others.reduce(commonPrefix, first) }
 }

@@ -8,6 +8,7 @@
 
 import { invalidArgument } from '../../core/errors.ts'
 import { type CallOptions, checkCallOptions } from './call-options.ts'
+import { withMs } from './durations.ts'
 import { warnOnce } from './warnings.ts'
 
 /** Whether this value is harmless after all. `key` is the key or prefix of the call, if it has one. */
@@ -96,11 +97,13 @@ export function callTable<Api, Plain extends PropertyKey = never>(
   return Object.fromEntries(entries)
 }
 
-/** `checkOptions`, and `checkCallOptions` for the values of `signal` and `timeout`. */
-export function checkCall(rules: CallRules, options: CallOptions | undefined, key?: string): void {
-  if (options === undefined) return
-  checkOptions(rules, options, key)
+/** `checkOptions`, and `checkCallOptions` for the values of `signal` and `timeout`. Returns `withMs` of the options. */
+export function checkCall<O extends CallOptions | undefined>(rules: CallRules, given: O, key?: string): O {
+  if (given === undefined) return given
+  checkOptions(rules, given, key)
+  const options = withMs(given)
   checkCallOptions(options)
+  return options
 }
 
 /** Warns, or throws `ERR_INVALID_ARGUMENT`. An option with the value `undefined` counts as absent. */

@@ -7,6 +7,7 @@ import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import { checkKey, compareKeys, fitsUtf8, KEY_BYTES_MAX } from '../../core/model/key.ts'
 import { checkRange, type KeyRange, prefixRange } from '../../core/model/key-range.ts'
 import { isWhole } from './call-options.ts'
+import type { Flexible } from './flexible.ts'
 import { warnIfPattern, warnOnce } from './warnings.ts'
 
 /**
@@ -57,13 +58,13 @@ export function toScanOrder(options: { limit?: number | undefined; reverse?: boo
  * Throws `ERR_INVALID_ARGUMENT` for options that contradict each other, and `ERR_INVALID_KEY` for a bound that cannot
  * be a key.
  */
-export function toRange(options: RangeOptions & { readonly key?: string | undefined }): KeyRange {
+export function toRange(options: Flexible<RangeOptions> & { readonly key?: string | undefined }): KeyRange {
   const { key, prefix, gt, gte, lt, lte } = options
-  const bounds = { gt, gte, lt, lte }
+  const bounds = { gt: gt ?? undefined, gte: gte ?? undefined, lt: lt ?? undefined, lte: lte ?? undefined }
   checkRange(bounds)
   if (key !== undefined) {
     checkKey(key)
-    if ([prefix, gt, gte, lt, lte].some((limit) => limit !== undefined))
+    if ([prefix, ...Object.values(bounds)].some((limit) => limit !== undefined))
       throw invalidArgument('key cannot be combined with a prefix or bounds')
     return { gte: key, lte: key }
   }

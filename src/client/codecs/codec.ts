@@ -76,14 +76,14 @@ function jsonTextOf(value: unknown): string {
 
 function noJsonForm(value: unknown): HearsayError {
   const kind = kindOf(value)
-  return invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)
+  return invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec of hearsay/msgpack holds more'}`)
 }
 
 function noNestedJsonForm({ object, path }: LostContents): HearsayError {
   const kind = kindOf(object)
   const remedy = MSGPACK_KINDS.has(kind)
-    ? 'convert it, or use the codec msgpack'
-    : `${REMEDIES.get(kind) ?? 'convert it'}, because the codec msgpack cannot hold it either`
+    ? 'convert it, or use the codec of hearsay/msgpack'
+    : `${REMEDIES.get(kind) ?? 'convert it'}, because the codec of hearsay/msgpack cannot hold it either`
   return invalidValue(`JSON cannot hold the ${kind} at ${shortened(path)}; ${remedy}`)
 }
 

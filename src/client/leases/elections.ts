@@ -6,6 +6,7 @@ import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
 import {
   abortedError,
+  type CallOptions,
   closedError,
   isWhole,
   onAbort,
@@ -17,11 +18,13 @@ import { subjectOfKey } from '../calls/call-subjects.ts'
 import { traced } from '../calls/call-tracing.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import { Deadline } from '../calls/deadline.ts'
+import type { DisposableIterator } from '../calls/disposable-iterator.ts'
+import { wholeMs } from '../calls/durations.ts'
 import { type CallTable, callTable, checkCall, STRICT, uses } from '../calls/option-rules.ts'
 import { warn } from '../calls/warnings.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'
-import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
+import type { Elections, Lease, LeaseHolder, LeaseOptions, LeaseStatesOptions } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
 import { deleteState, listStates } from './lease-states.ts'
 import { type LeaseClosing, OpenLeases } from './open-leases.ts'
@@ -72,7 +75,11 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     ...subjectOfKey('', name),
     target: source,
   }))
-  const lead: Elections<V>['lead'] = async (name, work, options) => {
+  const lead = async <T>(
+    name: string,
+    work: (lease: Lease<V>) => T | Promise<T>,
+    options?: LeaseOptions,
+  ): Promise<T> => {
     if (typeof work !== 'function') throw invalidArgument('lead needs a function that does the work')
     checkCall(ELECTION_CALLS.lead, options)
     const noVoters = requestingVoters(source, name)
@@ -88,19 +95,18 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     throw closedError()
   }
   return {
-    acquire: (name, options) => acquire(name, options),
+    acquire: (name, options?: LeaseOptions) => acquire(name, options),
     watchLease: (name, options) => holdersOf(source, name, options, open.waiting),
-    async leaseStates(options) {
-      checkCall(ELECTION_CALLS.leaseStates, options)
+    async leaseStates(given?: LeaseStatesOptions) {
+      const options = checkCall(ELECTION_CALLS.leaseStates, given)
       if (isClosed()) throw closedError()
       return listStates(source, options)
     },
-    async deleteLeaseState(name, options) {
-      checkCall(ELECTION_CALLS.deleteLeaseState, options)
-      const { signal, timeout = TIMEOUT_MS_DEFAULT } = options ?? {}
+    async deleteLeaseState(name, options?: CallOptions) {
+      const { signal, timeout = TIMEOUT_MS_DEFAULT } = checkCall(ELECTION_CALLS.deleteLeaseState, options) ?? {}
       return deleteState(await acquire(name, { signal, timeout }))
     },
-    lead(name, work, options) {
+    lead(name, work, options?: LeaseOptions) {
       const led = lead(name, work, options).catch((error: unknown) => {
         // Background work may never be awaited, so closing the store must not cause an unhandled rejection.
         if (isClosing() && error instanceof HearsayError && error.code === 'ERR_CLOSED') led.catch(() => {})
@@ -109,6 +115,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
       return led
     },
     stopWork: open.stopWork,
+    refuseLeases: open.refuseLeases,
     closeLeases: open.closeLeases,
   }
 }
@@ -184,7 +191,7 @@ function holdersOf(
   name: string,
   options: { readonly signal?: AbortSignal | undefined } | undefined,
   waiting: Set<(error: HearsayError) => void>,
-): AsyncIterableIterator<LeaseHolder> {
+): DisposableIterator<LeaseHolder> {
   let latest: LeaseHolder | undefined
   let failure: HearsayError | undefined
   let isOver = false
@@ -228,12 +235,14 @@ function holdersOf(
     return undefined
   }
   const iterator = holders()
+  const stop = (): Promise<IteratorResult<LeaseHolder>> => {
+    end()
+    return iterator.return(undefined)
+  }
   return {
     next: () => iterator.next(),
-    return() {
-      end()
-      return iterator.return(undefined)
-    },
+    return: stop,
+    [Symbol.asyncDispose]: async () => void (await stop()),
     [Symbol.asyncIterator]() {
       return this
     },
@@ -262,11 +271,12 @@ function acquireLease<V>(
   noVoters: OnNoVoters | undefined,
 ): Promise<HeldLease<V>> {
   return new Promise((resolve) => {
-    checkCall(ELECTION_CALLS.acquire, options)
-    const { leaseMs = LEASE_MS_DEFAULT, timeout = Number.POSITIVE_INFINITY, signal, onNoVoters } = options ?? {}
+    const { timeout = Number.POSITIVE_INFINITY, signal, onNoVoters } = checkCall(ELECTION_CALLS.acquire, options) ?? {}
+    const { leaseMs: duration = LEASE_MS_DEFAULT } = options ?? {}
+    const leaseMs = wholeMs(duration)
     checkName(name)
     if (!isWhole(leaseMs, LEASE_MS_MIN, LEASE_MS_MAX))
-      throw invalidArgument(`leaseMs must be an integer from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`)
+      throw invalidArgument(`leaseMs must be a number from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`)
     if (onNoVoters !== undefined && typeof onNoVoters !== 'function')
       throw invalidArgument('onNoVoters must be a function')
     const isTry = timeout === 0

@@ -8,6 +8,8 @@
 import type { HearsayError } from '../../core/errors.ts'
 import type { SavedLeaseState } from '../../core/protocol/report.ts'
 import type { CallOptions } from '../calls/call-options.ts'
+import type { DisposableIterator } from '../calls/disposable-iterator.ts'
+import type { Flexible } from '../calls/flexible.ts'
 
 /**
  * Options of `acquire` and `lead`. `timeout` limits the wait for the lease, in ms. Default: no limit. With 0, the call
@@ -80,7 +82,7 @@ export interface Elections<V = unknown> {
    * `ERR_LEASE_HELD`: another holder kept it until the timeout. `ERR_NO_MAJORITY`: too few voters answered.
    * `ERR_OVERLOADED`: 750 other leases without saved state are in use.
    */
-  acquire(name: string, options?: LeaseOptions): Promise<Lease<V>>
+  acquire(name: string, options?: Flexible<LeaseOptions>): Promise<Lease<V>>
   /**
    * Runs `work` on one caller of the cluster at a time, and returns its result. The lease ends when `work` returns, or
    * when its promise settles: to keep it, await `lease.ended`. When the lease is lost, the signal of
@@ -92,14 +94,14 @@ export interface Elections<V = unknown> {
    * and `work` has three more seconds to end, or its lease is left to expire. Without a result, `lead` fails with
    * `ERR_CLOSED`. A program that does not await it need not catch this, and gets a warning if a call of `work` came too late.
    */
-  lead<T>(name: string, work: (lease: Lease<V>) => T | Promise<T>, options?: LeaseOptions): Promise<T>
+  lead<T>(name: string, work: (lease: Lease<V>) => T | Promise<T>, options?: Flexible<LeaseOptions>): Promise<T>
   /**
    * Reports who holds the lease, now and after each change, with a delay of about a second. Use it only for display,
    * since the lease may already have another holder.
    */
-  watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): AsyncIterableIterator<LeaseHolder>
+  watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): DisposableIterator<LeaseHolder>
   /** Lists the leases that have saved state, sorted by name. `ERR_NO_MAJORITY`: too few voters answered. */
-  leaseStates(options?: LeaseStatesOptions): Promise<SavedLeaseState[]>
+  leaseStates(options?: Flexible<LeaseStatesOptions>): Promise<SavedLeaseState[]>
   /**
    * Acquires the lease, deletes its saved state, and releases it. Returns whether there was a state. Fencing tokens keep
    * increasing. `timeout` limits the wait for the lease as in `acquire`, but is 10,000 ms by default.
@@ -107,5 +109,5 @@ export interface Elections<V = unknown> {
    * `ERR_LEASE_HELD`: somebody, even this caller, held the lease until the timeout. `ERR_LEASE_LOST` with `maybeApplied`: the
    * voters did not confirm the delete, so repeat it.
    */
-  deleteLeaseState(name: string, options?: CallOptions): Promise<boolean>
+  deleteLeaseState(name: string, options?: Flexible<CallOptions>): Promise<boolean>
 }

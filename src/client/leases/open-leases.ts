@@ -1,6 +1,7 @@
 /**
  * The leases of one store, and how they end when it closes. First the work of `lead` is told to stop, while the store
- * still serves it. Then the store refuses calls, which also ends work that relies on that, and the leases are released.
+ * still serves it. Then the store refuses calls, which also ends work that relies on that. The leases are released
+ * once the earlier calls have ended.
  *
  * Invariants: closing releases no lock while the store serves calls, and no lease whose work is still running. A closing
  * store serves no call after one of its leases is lost, because the aborted signal can no longer tell the holder.
@@ -20,7 +21,9 @@ const UNAWARE_WORK_MS_MAX = 1_000
 export interface LeaseClosing {
   /** Tells the work of `lead` to stop. Returns nothing if the store may close at once. */
   stopWork(): GracePeriod | undefined
-  /** Call this when the store refuses calls. Releases all leases, but lets those of unfinished work expire. */
+  /** Call this when the store refuses calls. Ends the waits for leases, and tells all holders, but releases nothing. */
+  refuseLeases(): void
+  /** Call this when the earlier calls have ended. Releases all leases, but lets those of unfinished work expire. */
   closeLeases(): Promise<void>
 }
 
@@ -74,6 +77,8 @@ export class OpenLeases<V> implements LeaseClosing {
 
   /** A lease may expire before its timer fires, for example while the process is busy or suspended. */
   readonly #isGraceOver = (): boolean => this.#phase === 'closed' || [...this.#held].some((lease) => lease.isLost)
+
+  readonly refuseLeases = (): void => this.#enter('closed')
 
   readonly closeLeases = async (): Promise<void> => {
     this.#enter('closed')

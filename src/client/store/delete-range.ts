@@ -40,7 +40,7 @@ export function rangeToDelete(prefix: string, options: DeletePrefixOptions = {})
   const { gt, gte, lt, lte } = options
   const range = toRange({ prefix, gt, gte, lt, lte })
   // With the prefix `orders/`, `gt: '2025'` would exclude nothing.
-  const isRelative = (bound?: string): boolean => bound !== undefined && bound[0] !== prefix[0]
+  const isRelative = (bound?: string): boolean => typeof bound === 'string' && bound[0] !== prefix[0]
   if ([gt, gte, lt, lte].some(isRelative))
     throw invalidArgument('a bound lies outside the prefix: bounds are whole keys, which begin with the prefix')
   return range

@@ -13,6 +13,7 @@ import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
 import { closedError } from '../calls/call-options.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { toUnsubscribe, type Unsubscribe } from '../calls/unsubscribe.ts'
 import { warnOnce } from '../calls/warnings.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
@@ -99,9 +100,9 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     return this.#isOver ? Number.POSITIVE_INFINITY : this.#owner.ageMs()
   }
 
-  subscribe(listener: (key: string) => void): () => void {
+  subscribe(listener: (key: string) => void): Unsubscribe {
     this.#listeners.set(listener, inCallerContext(listener))
-    return () => this.#listeners.delete(listener)
+    return toUnsubscribe(() => this.#listeners.delete(listener))
   }
 
   snapshot(): ReadonlyMap<string, V> {

@@ -26,8 +26,10 @@ interface ScanSource<T> {
   firstPage(pages: PageReader, size: number): PendingPage
   /** Returns `undefined` to skip the entry. Its value is borrowed, and must not be kept. */
   show(entry: LiveEntry): T | undefined
-  /** Throws if the caller has aborted the scan or closed the store. */
-  check(): void
+  /** Throws if the caller has aborted the scan or closed the store. `close` ends a loop, but completes a `toArray`. */
+  check(isCollecting: boolean): void
+  /** Registers `toArray` as a call of the store, until the returned function is called. Throws `ERR_CLOSED`. */
+  beginCall?(): () => void
 }
 
 /** What `toArray` shares with the iterator. */
@@ -41,14 +43,19 @@ export function scanRange<T>(source: ScanSource<T>): Scan<T> {
   const reading: Reading<T> = { wantsAll: false, unread: [] }
   const iterator = iterate(source, reading)
   const toArray = async (): Promise<T[]> => {
+    const endCall = source.beginCall?.()
     reading.wantsAll = true
     const all: T[] = []
-    for await (const first of iterator) {
-      all.push(first)
-      // Bypassing the iterator saves several promises for each item.
-      for (const item of reading.unread) all.push(item)
+    try {
+      for await (const first of iterator) {
+        all.push(first)
+        // Bypassing the iterator saves several promises for each item.
+        for (const item of reading.unread) all.push(item)
+      }
+      return all
+    } finally {
+      endCall?.()
     }
-    return all
   }
   const scan: Scan<T> = Object.assign(iterator, {
     toArray,
@@ -101,7 +108,7 @@ async function* iterate<T>(source: ScanSource<T>, reading: Reading<T>): Disposab
       reading.unread = items.values()
       for (const item of reading.unread) {
         if (scanPages.needsRenewal) await scanPages.renew()
-        source.check()
+        source.check(reading.wantsAll)
         yield item
       }
     }

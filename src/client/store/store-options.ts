@@ -72,7 +72,7 @@ export interface DeletePrefixOptions extends WriteOptions, Omit<RangeOptions, 'p
 /** Options of `put`. */
 export interface PutOptions extends DeleteOptions {
   /**
-   * The time to live, in ms from the write's timestamp: an integer from 1 to 2^48. After that no read finds the value,
+   * The time to live, in ms from the write's timestamp: above 0, and at most 2^48. After that no read finds the value,
    * and watchers receive a `delete` event with the cause `expire`. If omitted, the value never expires. A later `put`
    * also replaces the expiry.
    */
@@ -106,7 +106,7 @@ export interface BatchDelete extends Pick<DeleteOptions, 'ifVersion'> {
 /** Options of `touch`. */
 export interface TouchOptions extends Omit<DeleteOptions, 'agree'> {
   /**
-   * The time to live, in ms from the touch's timestamp: an integer from 1 to 2^48. With `null` the value never expires.
+   * The time to live, in ms from the touch's timestamp: above 0, and at most 2^48. With `null` the value never expires.
    */
   readonly ttl: number | null
 }
@@ -132,3 +132,8 @@ export interface BatchAdd extends Pick<DeleteOptions, 'ifVersion'> {
 
 /** An operation of a `batch`. */
 export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete | BatchTouch | BatchAdd
+
+/** The result of `operation`: an operation that keeps the prefix and the codec of its store in the batch of another. */
+export interface StoreOperation {
+  readonly [Symbol.toStringTag]: 'HearsayOperation'
+}

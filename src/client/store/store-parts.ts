@@ -3,8 +3,9 @@
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
 import type { CallOptions } from '../calls/call-options.ts'
+import type { Codec } from '../codecs/codec.ts'
 import type { ByteStore, MessageSink, WatchHandle, WatchSink } from './byte-store.ts'
-import type { StoreEntry, WriteOptions } from './store.ts'
+import type { Store, StoreEntry, WriteOptions } from './store.ts'
 
 /** `undefined`: the key has no value. */
 export type FoundEntry = StoreEntry<unknown> | 'undecodable' | undefined
@@ -13,6 +14,11 @@ export interface StoreParts<V = unknown> {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string
   readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
+  readonly codec: Codec<V>
+  /** Makes several requests as one call, which `close` completes. `work` gets the keys of this store, as bytes. */
+  inOneCall<T>(work: (store: Store<Uint8Array>) => Promise<T>): Promise<T>
+  /** Returns a store of all keys of the node, as bytes. It closes with this one. */
+  wholeStore(): Store<Uint8Array>
   /** The public methods as they were before an application could replace them on the prototype. */
   readonly originals: PropertyDescriptorMap
   /** As `getMany`, but an embedded node accepts any number of keys. */

@@ -1,6 +1,7 @@
 /** Turns the rights that a program asks for into the claims of a token, and refuses or reports misleading ones. */
 
 import { invalidArgument } from '../../core/errors.ts'
+import { wholeMs } from '../calls/durations.ts'
 import { warnIfPattern, warnOnce } from '../calls/warnings.ts'
 import type { TokenOptions } from './store.ts'
 
@@ -20,5 +21,6 @@ export function claimsOf({ read = [], write = [], ...rights }: TokenOptions, sto
       warnOnce(`a token with an empty prefix in ${right} may ${right} all keys of the cluster`)
     return prefixes
   }
-  return JSON.stringify({ ...rights, read: toPrefixes('read', read), write: toPrefixes('write', write) })
+  const ttl = wholeMs(rights.ttl)
+  return JSON.stringify({ ...rights, ttl, read: toPrefixes('read', read), write: toPrefixes('write', write) })
 }

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { connectOver } from '../../../src/client/client.ts'
+import { closeAtOnce } from '../../../src/client/client-parts.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
 import { A, errorOf, virtual } from '../../support/virtual-client.ts'
 
@@ -56,7 +57,7 @@ it('sends the waiting calls when the client closes in their turn', async () => {
     errors.push(errorOf(kv.put(key, 1)))
     await nextCallback()
   }
-  const closed = kv.close()
+  const closed = closeAtOnce(kv)
   await nextCallback()
   expect(frameSizes()).toEqual([1, 1])
   await time.result(Promise.all([closed, ...errors]))

@@ -1,6 +1,7 @@
 /** A scan that the node refuses a snapshot waits for its turn. */
 
 import { expect, it } from 'vitest'
+import { COMPLETION_MS_MAX } from '../../../src/client/store/running-calls.ts'
 import { SNAPSHOT_IDLE_MS } from '../../../src/core/store/scan-snapshots.ts'
 import { PAGE_ENTRIES_MAX, SESSION_SCANS_MAX } from '../../../src/server/session-scans.ts'
 import { connected, errorOf } from '../../support/virtual-client.ts'
@@ -59,6 +60,6 @@ it('closing the client ends the wait', async () => {
   const { kv, time } = await withoutSnapshots()
   const error = errorOf(kv.keys().toArray())
   await time.settle()
-  void kv.close()
+  await time.result(kv.close(), COMPLETION_MS_MAX)
   expect(await error).toMatchObject({ code: 'ERR_CLOSED' })
 })

@@ -1,9 +1,15 @@
-/** Streams the revisions of a node in key order, the newest of each key first, and marks the writes that were lost. */
+/** Reads the history of a node, for programs, the command and reverts: its revisions, and where they are incomplete. */
 
-import type { Client } from '../client/client.ts'
-import { scanToEnd } from '../client/scan-to-end.ts'
 import { HearsayError } from '../core/errors.ts'
-import { decodeRevision, type Revision, revisionsUnder } from '../core/history/revision.ts'
+import type { GapReport } from '../core/history/gap-report.ts'
+import { decodeJson } from '../core/history/manifest.ts'
+import { decodeRevision, namedPartOf, type Revision, revisionsOf, revisionsUnder } from '../core/history/revision.ts'
+import { GAP_REPORTS } from '../core/model/history-key.ts'
+import type { CallOptions } from './calls/call-options.ts'
+import { scanToEnd } from './scan-to-end.ts'
+import type { Store } from './store/store.ts'
+
+type ScannedStore = Pick<Store<Uint8Array>, 'scan'>
 
 export interface ListedRevision extends Revision {
   readonly storedKey: string
@@ -11,21 +17,32 @@ export interface ListedRevision extends Revision {
   readonly isLost: boolean
 }
 
+export async function readGapReport(store: ScannedStore, prefix: string, options?: CallOptions): Promise<GapReport> {
+  const [entry] = await store.scan({ ...options, prefix: GAP_REPORTS + namedPartOf(prefix) }).toArray()
+  if (entry === undefined)
+    throw new HearsayError('ERR_PROTOCOL', 'the node has sent no report on the gaps of its history')
+  return decodeJson(entry.value)
+}
+
+/** Streams revisions in key order, the newest of each key first. With `isWholeKey`, `prefix` selects only that key. */
 export async function* listRevisions(
-  client: Client<Uint8Array>,
+  store: ScannedStore,
   prefix: string,
+  { isWholeKey = false, ...options }: CallOptions & { readonly isWholeKey?: boolean } = {},
 ): AsyncIterableIterator<ListedRevision> {
   let newer: Revision | undefined
   /** The times that newer revisions of the key have replaced, until the list has passed them. */
   let replacedTimes: number[] = []
-  for await (const { key: storedKey, value, version } of scanToEnd(client, { prefix: revisionsUnder(prefix) })) {
+  const stored = scanToEnd(store, { ...options, prefix: isWholeKey ? revisionsOf(prefix) : revisionsUnder(prefix) })
+  for await (const { key: storedKey, value, version } of stored) {
     const revision = decodeRevision(value, version.origin)
     if (revision === undefined)
       throw new HearsayError(
         'ERR_PROTOCOL',
-        'a later version of hearsay has written this history: upgrade this command',
+        'a later version of hearsay has written this history: upgrade this command or client',
       )
-    if (!revision.key.startsWith(prefix)) continue
+    const isSelected = isWholeKey ? revision.key === prefix : revision.key.startsWith(prefix)
+    if (!isSelected) continue
     if (newer?.key !== revision.key) {
       newer = undefined
       replacedTimes = []

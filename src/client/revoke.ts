@@ -1,0 +1,47 @@
+/** Revokes tokens, for clients, embedded nodes and the command. `access/revocation.ts` describes the key that it writes. */
+
+import { REVOKED_PREFIX, revocationOf } from '../access/revocation.ts'
+import { isTokenName } from '../access/token-limits.ts'
+import { invalidArgument } from '../core/errors.ts'
+import type { StatusReport } from '../core/protocol/report.ts'
+import type { Flexible } from './calls/flexible.ts'
+import type { Store, WriteOptions } from './store/store.ts'
+
+/** The result of `revoke`. */
+export interface Revocation {
+  /**
+   * The Unix time in ms from which tokens that are signed elsewhere, as by `hearsay token`, are valid for this name again.
+   * `undefined` if the name has been revoked permanently.
+   */
+  readonly validFromMs: number | undefined
+  /** The number of members that have confirmed the revocation. */
+  readonly acks: number
+}
+
+/** The time of the fastest clock among the nodes, any of which may have just issued a token. */
+export function latestMsOf({ nowMs, offsetsMs }: StatusReport): number {
+  return nowMs + Math.max(0, ...Object.values(offsetsMs))
+}
+
+/** Throws `ERR_INVALID_ARGUMENT`. */
+export function checkTokenName(name: unknown): void {
+  if (!isTokenName(name)) throw invalidArgument('the name of a token has 1 to 256 characters')
+}
+
+/**
+ * `status` must be recent. This machine's clock is ignored: if it were hours ahead, new tokens of the name would be
+ * refused for hours.
+ */
+export async function revokeTokens(
+  store: Pick<Store<Uint8Array>, 'get' | 'put'>,
+  name: string,
+  status: StatusReport,
+  { ack, signal, timeout }: Flexible<WriteOptions> = {},
+): Promise<Revocation> {
+  const key = REVOKED_PREFIX + name
+  const earlier = await store.get(key, { signal, timeout })
+  const nodeMs = status.nowMs - (status.clockIgnoredMs ?? 0)
+  const { until, value, ttl } = revocationOf(earlier, latestMsOf(status), nodeMs)
+  const { acks } = await store.put(key, value, { ack, signal, timeout, ttl })
+  return { validFromMs: Number.isFinite(until) ? Math.ceil(until * 1_000) : undefined, acks }
+}
