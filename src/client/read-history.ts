@@ -1,7 +1,6 @@
 /** The history of keys for programs. It is a function rather than a method, so that bundles that do not use it omit it. */
 
 import { HearsayError, invalidArgument } from '../core/errors.ts'
-import type { GapCause } from '../core/history/gap-report.ts'
 import type { KeyState } from '../core/history/revision.ts'
 import type { Version } from '../core/model/entry.ts'
 import { nameOf } from '../core/model/origin.ts'
@@ -56,7 +55,8 @@ export interface KeyRevision<V = unknown> {
 export interface HistoryGap {
   readonly fromMs: number
   readonly toMs: number
-  readonly cause: GapCause
+  /** Such as `unrecorded`, `expired`, `dropped`, `erased` or `unreceived`. Later versions may add causes. */
+  readonly cause: string
 }
 
 /** The revisions in key order, the newest of each key first. */
