@@ -69,6 +69,8 @@ export interface RecordedLoss {
 
 export interface ConcurrentWrite {
   readonly atMs: number
+  /** The time of its version, which comes from the clock of its node. */
+  readonly clockMs: number
   readonly node: string
   readonly version: string
   readonly isDelete: boolean

@@ -4,7 +4,7 @@ import { escapeUnsafe } from '../../src/diagnosis/safe-text.ts'
 import type { ConcurrentWrite, EventOf, RecordedLoss, Recording, VanishedWrite } from '../history/recording.ts'
 import { type Answer, answersOf } from './page/board/answers.ts'
 import { Board } from './page/board/board.ts'
-import { keyWords, roughSeconds, writeWords } from './page/board/words.ts'
+import { clockWords, keyWords, roughSeconds, writeWords } from './page/board/words.ts'
 
 const LISTED_FAULTS_MAX = 10
 const LISTED_LOSSES_MAX = 3
@@ -53,7 +53,9 @@ function vanishedLine({ keys, node, atMs }: VanishedWrite): string {
   return `${keys.map(keyWords).join(', ')}: vanished (acknowledged by ${node}, ${roughSeconds(atMs)})`
 }
 
-function lossLine({ key, lost, kept }: RecordedLoss): string {
+function lossLine(loss: RecordedLoss): string {
+  const { key, lost, kept } = loss
+  const why = clockWords(loss)
   const words = (write: ConcurrentWrite): string => `${writeWords(write)} (${write.node}, ${roughSeconds(write.atMs)})`
-  return `${keyWords(key)}: lost ${words(lost)}, kept ${words(kept)}`
+  return `${keyWords(key)}: lost ${words(lost)}, kept ${words(kept)}${why === undefined ? '' : `. ${why}`}`
 }

@@ -5,7 +5,10 @@ import type { EventOf, Recording } from '../../../sim/history/recording.ts'
 import { type Cluster, type SimulateResult, simulate } from '../../../sim/program/simulate.ts'
 import { CutLog } from '../../../sim/report/cut-log.ts'
 import { FingerprintLog } from '../../../sim/report/fingerprint-log.ts'
+import { Board } from '../../../sim/report/page/board/board.ts'
 import { Outcome } from '../../../sim/report/page/board/outcome.ts'
+import { keyWords } from '../../../sim/report/page/board/words.ts'
+import { textSummary } from '../../../sim/report/text-summary.ts'
 import { recordingIn, writeOnBothSides } from './sample-recording.ts'
 
 describe('the recording of a program that writes on both sides of a partition', () => {
@@ -156,5 +159,49 @@ describe('a node that has missed a write', () => {
 
   it('no longer counts once it is gone for good', () => {
     expect(log.divergences(new Map([['n2', 20]]))).toEqual([{ fromMs: 10, toMs: 20 }])
+  })
+})
+
+describe('the recording of fields that are written on both sides, in both orders, at nodes whose clocks differ', () => {
+  let run: Recording
+
+  async function writeFields(cluster: Cluster): Promise<void> {
+    const left = cluster.connect('n1').map('cart')
+    const right = cluster.connect('n3').map('cart')
+    await cluster.sleep(2_000)
+    const heal = cluster.partition(['n1', 'n2'])
+    await cluster.sleep(4_000)
+    await left.set('milk', 1)
+    await right.set('milk', 2)
+    await right.set('eggs', 3)
+    await left.set('eggs', 4)
+    heal()
+  }
+
+  beforeAll(async () => {
+    const faults = [{ kind: 'skew', node: 'n1', offMs: 2_000, atMs: 3_000, forMs: 10_000 }] as const
+    run = recordingIn((await simulate({ seconds: 15, likeLocal: true, faults, workload: writeFields })).report())
+  })
+
+  it('explains by the clocks why an earlier write has won, and only that', () => {
+    const lines = textSummary(run).filter((line) => line.includes(': lost'))
+    expect(lines).toHaveLength(2)
+    const explained = lines.flatMap((line) => {
+      const [, keptClock, lostClock] =
+        /earlier, but the clock of n\d read (\S+) s then, and that of n\d read (\S+) s/.exec(line) ?? []
+      return keptClock === undefined ? [] : [Number(keptClock) > Number(lostClock)]
+    })
+    expect(explained).toEqual([true])
+  })
+
+  it.each([
+    ['cart', ['cart [eggs]', 'cart [milk]']],
+    ['cart [milk]', ['cart [milk]']],
+  ])('finds %s by that name', (name, expected) => {
+    const board = new Board(run)
+    board.highlight(name)
+    const names = [...board.outcome.writes].filter((write) => board.lit.has(write)).map(({ key }) => keyWords(key))
+    expect([...new Set(names)].sort()).toEqual(expected)
+    expect(board.ribbonChanges.length > 0, 'a ribbon shows only a single value').toBe(expected.length === 1)
   })
 })

@@ -4,12 +4,12 @@
  */
 
 import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
-import type { MessageGroup, RecordedEvent, Recording } from '../../../history/recording.ts'
+import type { EventOf, MessageGroup, RecordedEvent, Recording } from '../../../history/recording.ts'
 import { endOfActivity } from './call-rows.ts'
 import { Lanes, type Segment } from './lanes.ts'
 import { Outcome } from './outcome.ts'
 import { TimeScale } from './time-scale.ts'
-import { eventMentions, MESSAGE_GROUPS } from './words.ts'
+import { eventMentions, isOneValue, MESSAGE_GROUPS } from './words.ts'
 
 /** The overview of a run that has passed ends this much later than its last event of interest. */
 const OVERVIEW_STRETCH = 1.15
@@ -35,6 +35,8 @@ export class Board {
   key = ''
   /** The events that mention this key. */
   lit: ReadonlySet<RecordedEvent> = new Set()
+  /** The changes that ribbons show. Empty if the highlighted key is a merged value with several parts. */
+  ribbonChanges: readonly EventOf<'write' | 'shown'>[] = []
   /** The events that pass the filters, in order of time. */
   visible: readonly RecordedEvent[] = []
   /** The groups of messages that are shown. */
@@ -66,6 +68,8 @@ export class Board {
   highlight(key: string): void {
     this.key = key
     this.lit = new Set(key === '' ? [] : this.run.events.filter((event) => eventMentions(event, key)))
+    const changes = [...this.lit].filter((event) => event.kind === 'write' || event.kind === 'shown')
+    this.ribbonChanges = isOneValue(changes) ? changes : []
     this.refilter()
   }
 

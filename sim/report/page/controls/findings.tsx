@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks'
 import { SafeText, Table } from '../../../../src/dashboard/parts/table.tsx'
 import type { ConcurrentWrite, RecordedEvent, RecordedLoss, VanishedWrite } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { counted, keyWords, roughSeconds, writeWords } from '../board/words.ts'
+import { clockWords, counted, highlightName, keyWords, roughSeconds, writeWords } from '../board/words.ts'
 import { goTo } from './picking.ts'
 
 /** A list starts with this many rows, and each click adds `MORE_ROWS`. */
@@ -41,7 +41,7 @@ export function Findings({ board }: { readonly board: Board }): JSX.Element {
               <button type="button">{keyWords(loss.key)}</button>
             </td>
             <WriteCell write={loss.lost} />
-            <WriteCell write={loss.kept} />
+            <WriteCell write={loss.kept} why={clockWords(loss)} />
           </tr>
         )}
       </List>
@@ -88,19 +88,26 @@ function List<Item>({ id, title, columns, items, children: row }: ListProps<Item
   )
 }
 
-function WriteCell({ write }: { readonly write: ConcurrentWrite }): JSX.Element {
+function WriteCell({
+  write,
+  why,
+}: {
+  readonly write: ConcurrentWrite
+  readonly why?: string | undefined
+}): JSX.Element {
   return (
     <td>
       <SafeText text={writeWords(write)} />{' '}
       <span class="hint">
         at {write.node}, {roughSeconds(write.atMs)}
       </span>
+      {why !== undefined && <div class="hint met">{why}</div>}
     </td>
   )
 }
 
 function revealLoss(board: Board, { key, lost }: RecordedLoss): void {
-  board.highlight(key)
+  board.highlight(highlightName(key))
   const write = [...board.outcome.writes].find((one) => one.key === key && one.version === lost.version)
   reveal(board, write)
 }

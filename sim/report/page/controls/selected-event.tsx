@@ -1,10 +1,10 @@
 /** The text of the selected event below the picture. Screen readers read it, and its keys can be highlighted. */
 
 import type { JSX } from 'preact'
-import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
+import { namesOf } from '../../../../src/core/model/hidden-key.ts'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { Board } from '../board/board.ts'
-import { arrowed, inSeconds, pageLineOf } from '../board/words.ts'
+import { arrowed, clockWords, inSeconds, pageLineOf } from '../board/words.ts'
 
 const KEYS_MOST = 12
 
@@ -18,7 +18,9 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
     )
   const { where, text } = pageLineOf(selected)
   const mentioned = 'keys' in selected ? selected.keys : 'key' in selected ? [selected.key] : []
-  const keys = mentioned.filter((key) => !isHiddenKey(key))
+  const keys = [...new Set(mentioned.map((key) => namesOf(key).key))].filter((key) => key !== '')
+  const write = selected.kind === 'write' ? selected : undefined
+  const loss = board.run.lostUpdates.find(({ key, lost }) => key === write?.key && lost.version === write.version)
   return (
     <div id="selected" aria-live="polite">
       <p>
@@ -27,7 +29,8 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
         {board.outcome.isLost(selected) &&
           (board.outcome.hasVanished(selected)
             ? '. It was acknowledged, but no node has it at the end.'
-            : '. A concurrent write has overwritten it.')}
+            : '. A concurrent write has overwritten it.')}{' '}
+        {loss && clockWords(loss)}
       </p>
       {keys.length > 0 && (
         <p class="keys">

@@ -2,9 +2,9 @@
 
 import type { JSX } from 'preact'
 import { useMemo, useRef } from 'preact/hooks'
-import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
+import { namesOf } from '../../../../src/core/model/hidden-key.ts'
 import type { Board } from '../board/board.ts'
-import { counted, inSeconds, MESSAGE_GROUPS } from '../board/words.ts'
+import { counted, highlightName, inSeconds, MESSAGE_GROUPS } from '../board/words.ts'
 import { showViolation } from './gestures.ts'
 
 /** The maximum number of autocomplete suggestions. */
@@ -13,7 +13,7 @@ const OFFERS_MOST = 40
 export function KeyField({ board }: { readonly board: Board }): JSX.Element {
   const field = useRef<HTMLInputElement>(null)
   const { key, lit, outcome } = board
-  const keys = useMemo(() => outcome.keys.filter((each) => !isHiddenKey(each)).sort(), [outcome])
+  const keys = useMemo(() => namesOfKeys(outcome.keys), [outcome])
   const offers = keys.filter((each) => each.toLowerCase().includes(key.toLowerCase())).slice(0, OFFERS_MOST)
   return (
     <>
@@ -51,6 +51,12 @@ export function KeyField({ board }: { readonly board: Board }): JSX.Element {
       </span>
     </>
   )
+}
+
+/** A merged value is offered as a whole, and by its elements. */
+function namesOfKeys(storedKeys: readonly string[]): readonly string[] {
+  const names = new Set(storedKeys.flatMap((key) => [namesOf(key).key, highlightName(key)]))
+  return [...names].filter((name) => name !== '').sort()
 }
 
 export function WindowButtons({ board }: { readonly board: Board }): JSX.Element {
