@@ -2,9 +2,11 @@
 
 import type { JSX } from 'preact'
 import { useContext, useRef, useState } from 'preact/hooks'
+import { HearsayError } from '../core/errors.ts'
 import { listWords } from '../diagnosis/words.ts'
 import { call } from './parts/server-call.ts'
 import { Access } from './parts/use-client.ts'
+import type { ClusterGraph } from './picture/cluster-graph.ts'
 
 type ClusterCommand =
   | { readonly do: 'cut'; readonly nodes: readonly string[] }
@@ -16,27 +18,53 @@ interface Commands {
   readonly send: (...commands: readonly ClusterCommand[]) => void
   /** Shows why a command cannot run. */
   readonly refuse: (message: string) => void
-  /** The result of the latest commands, or their error. */
+  /** The result of the latest commands, or their error, for as long as it is true. */
   readonly message: string
 }
 
-export function useCommands(): Commands {
+interface Reply {
+  readonly words: string
+  /** The command whose effect the words describe. */
+  readonly command?: ClusterCommand
+  /** Until then, the nodes may not have noticed the effect. On the clock of `performance.now()`. */
+  unnoticedUntilMs: number
+}
+
+const NOTICE_MS = 10_000
+
+export function useCommands(graph: ClusterGraph): Commands {
   const { token } = useContext(Access)
-  const [message, setMessage] = useState('')
+  const [replies, setReplies] = useState<readonly Reply[]>([])
   const latest = useRef(Promise.resolve())
+  const refusal = (words: string): Reply => ({ words, unnoticedUntilMs: performance.now() + NOTICE_MS })
   const execute = async (commands: readonly ClusterCommand[]): Promise<void> => {
-    const answers: string[] = []
-    for (const command of commands) {
-      const { answer, failure } = await call<{ words: string }>('control', token, command)
-      answers.push(answer?.words ?? failure?.message ?? '')
-      if (failure !== undefined) break
+    const fresh: Reply[] = []
+    try {
+      for (const command of commands) {
+        const { words } = await call<{ words: string }>('control', token, command)
+        fresh.push({ words, command, unnoticedUntilMs: performance.now() + NOTICE_MS })
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error
+      fresh.push(refusal(error.message))
     }
-    setMessage(answers.join(' '))
+    setReplies(fresh)
   }
   const send = (...commands: readonly ClusterCommand[]): void => {
     latest.current = latest.current.then(() => execute(commands))
   }
-  return { send, refuse: setMessage, message }
+  const isNoticed = ({ command }: Reply): boolean => command !== undefined && isInEffect(command, graph)
+  for (const reply of replies.filter(isNoticed)) reply.unnoticedUntilMs = 0
+  const valid = replies.filter((reply) => isNoticed(reply) || performance.now() < reply.unnoticedUntilMs)
+  if (valid.length < replies.length) setReplies(valid)
+  return { send, refuse: (words) => setReplies([refusal(words)]), message: valid.map(({ words }) => words).join(' ') }
+}
+
+function isInEffect(command: ClusterCommand, { sides }: ClusterGraph): boolean {
+  if (command.do === 'cut') return sides.length > 1
+  if (command.do === 'heal') return sides.length === 1
+  const isUp = sides.flat().some(({ name, condition }) => name === command.node && condition === 'up')
+  return command.do === 'kill' || command.do === 'pause' ? !isUp : isUp
 }
 
 const NODE_COMMANDS = [

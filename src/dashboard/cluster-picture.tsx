@@ -26,7 +26,7 @@ export function ClusterPicture({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Ele
   const graph = useMemo(() => graphOf(nodes), [nodes])
   const [hovered, setHovered] = useState<string>()
   const [selected, setSelected] = useState<readonly string[]>([])
-  const commands = useCommands()
+  const commands = useCommands(graph)
   const { node: own } = useContext(Access)
   const toggle = (name: string): void =>
     setSelected(selected.includes(name) ? selected.filter((other) => other !== name) : [...selected, name])

@@ -11,9 +11,11 @@ import { ClusterPicture } from './cluster-picture.tsx'
 import { Headline } from './headline.tsx'
 import { toSentence, wholeSeconds } from './health/sentences.ts'
 import { MemoryView } from './memory-view.tsx'
-import { type Answered, type ClusterAnswer, type History, type NodeAnswer, usePolled } from './parts/server-call.ts'
+import { Freshness } from './parts/freshness.tsx'
+import { type ClusterAnswer, call, type History, NOT_RESPONDING, type NodeAnswer } from './parts/server-call.ts'
 import { Fact, SafeText, Table } from './parts/table.tsx'
 import { Access } from './parts/use-client.ts'
+import { isOld, type Polled, usePolled } from './parts/use-polled.ts'
 import { byName } from './picture/cluster-graph.ts'
 import { Timeline } from './timeline.tsx'
 
@@ -30,16 +32,21 @@ const HISTORY_EVERY_MS = 5_000
 const VIEWS_CAPTION = 'Each row shows how one node sees the others: status, round-trip time and replication lag.'
 const SIGNS = { alive: '●', suspect: '◐', dead: '✕', left: '○' } as const
 
-export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.Element {
-  const history = usePolled<History>('history', useContext(Access).token, HISTORY_EVERY_MS).answer
-  if (answer === undefined) return <p class="quiet">{failure?.message ?? 'Querying all nodes…'}</p>
+export function ClusterView(cluster: Polled<ClusterAnswer>): JSX.Element {
+  const { token } = useContext(Access)
+  const polledHistory = usePolled(() => call<History>('history', token), { everyMs: HISTORY_EVERY_MS, question: [] })
+  const history = polledHistory.answer
+  const { answer } = cluster
+  const failure = isOld(cluster) ? (cluster.failure?.message ?? NOT_RESPONDING) : undefined
+  if (answer === undefined) return <p class="quiet">{failure ?? 'Querying all nodes…'}</p>
   const all = answer.nodes.toSorted(byName)
   const nodes = all.filter((node): node is Answering => node.status !== undefined && node.members !== undefined)
   return (
-    <>
+    <div class={failure === undefined ? undefined : 'outdated'}>
       <Headline answer={answer} failure={failure} />
       <ClusterPicture nodes={answer.nodes} />
-      <PassedChecks {...answer} />
+      {failure === undefined && <PassedChecks {...answer} />}
+      {failure === undefined && <Freshness of={polledHistory} doing="read the events and metrics" />}
       {history !== undefined && <Timeline events={history.events} />}
       {history !== undefined && <Charts nodes={history.nodes.toSorted(byName)} />}
       <Connectivity all={all} nodes={nodes} />
@@ -48,7 +55,7 @@ export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.E
       </Collapsible>
       <Nodes nodes={all} />
       <Leases nodes={nodes} />
-    </>
+    </div>
   )
 }
 

@@ -3,19 +3,21 @@
 import type { JSX } from 'preact'
 import { type Announcement, announcementsOf } from './health/announcements.ts'
 import { toSentence } from './health/sentences.ts'
-import type { Answered, ClusterAnswer } from './parts/server-call.ts'
+import type { ClusterAnswer } from './parts/server-call.ts'
 import { SafeText } from './parts/table.tsx'
 
 export function Headline({
   answer: { nodes, findings },
   failure,
-}: Answered<ClusterAnswer> & { readonly answer: ClusterAnswer }): JSX.Element {
+}: {
+  readonly answer: ClusterAnswer
+  /** Why the answer is outdated. */
+  readonly failure: string | undefined
+}): JSX.Element {
   const reported = announcementsOf(nodes, findings)
   // An outdated answer must not claim that all is well.
   const announcements =
-    failure === undefined
-      ? reported
-      : [announceFailure(failure.message), ...reported.filter(({ verdict }) => verdict !== 'ok')]
+    failure === undefined ? reported : [announceFailure(failure), ...reported.filter(({ verdict }) => verdict !== 'ok')]
   return (
     <section class="headline">
       {announcements.map((announcement, at) => (

@@ -3,14 +3,17 @@
 import type { JSX } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { ConflictReport } from '../core/protocol/report.ts'
-import { lostUpdatesOf } from '../diagnosis/lost-updates.ts'
+import { latestConflicts, lostUpdatesOf } from '../diagnosis/lost-updates.ts'
 import type { TimelineEvent } from '../diagnosis/timeline.ts'
+import { Freshness } from './parts/freshness.tsx'
+import { readablePrefixes } from './parts/identity.ts'
 import { keysLink } from './parts/route.ts'
-import { usePolled } from './parts/server-call.ts'
+import { call } from './parts/server-call.ts'
 import { SafeText, Table } from './parts/table.tsx'
 import { Timestamp } from './parts/timestamp.tsx'
 import { Access } from './parts/use-client.ts'
-import { preview } from './parts/value-text.ts'
+import { type Polled, usePolled } from './parts/use-polled.ts'
+import { previewAmong } from './parts/value-text.ts'
 
 type Found = readonly ConflictReport[]
 
@@ -21,29 +24,35 @@ const FOUND_MAX = 50
 /** The maximum number of lost updates listed under one event. */
 const PER_EVENT_MAX = 3
 
-function pathOf(prefix: string): string {
-  return `conflicts?${new URLSearchParams({ prefix, limit: `${FOUND_MAX}` })}`
+/** The latest lost updates of the readable keys with this prefix. Without a prefix, nothing is read. */
+function useReadableLosses(prefix: string | undefined, everyMs: number, wake?: unknown): Polled<Found> {
+  const { token, rights } = useContext(Access)
+  const read = async (): Promise<Found> => {
+    const found: ConflictReport[] = []
+    for (const readable of readablePrefixes(rights, prefix ?? '')) {
+      const query = new URLSearchParams({ prefix: readable, limit: `${FOUND_MAX}` })
+      found.push(...(await call<Found>(`conflicts?${query}`, token)))
+    }
+    return latestConflicts(found, FOUND_MAX)
+  }
+  return usePolled(prefix === undefined ? undefined : read, { everyMs, question: [prefix], wake })
 }
 
 /** The latest lost updates. They are reloaded whenever `lossMs`, the time of the latest report, changes. */
 export function useLostUpdates(lossMs: number | undefined): Found {
-  const { token } = useContext(Access)
-  // A new fragment triggers a reload, and is not sent to the server.
-  const path = lossMs === undefined ? undefined : `${pathOf('')}#${lossMs}`
-  return usePolled<Found>(path, token, TIMELINE_EVERY_MS).answer ?? []
+  return useReadableLosses(lossMs === undefined ? undefined : '', TIMELINE_EVERY_MS, lossMs).answer ?? []
 }
 
 export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Element {
-  const { token } = useContext(Access)
-  const { answer: found = [], failure } = usePolled<Found>(pathOf(prefix), token, EVERY_MS)
+  const losses = useReadableLosses(prefix, EVERY_MS)
+  const { answer: found } = losses
   return (
     <section>
       <h2>Lost updates</h2>
       <p class="quiet">Two clients wrote the same key concurrently. The later write won.</p>
-      {failure !== undefined && <p class="notice fail">{failure.message}</p>}
-      {found.length === 0 ? (
-        <p>None detected.</p>
-      ) : (
+      <Freshness of={losses} doing="read the lost updates" />
+      {found?.length === 0 && <p>None detected.</p>}
+      {found !== undefined && found.length > 0 && (
         <Table columns={['Key', 'Lost', 'Kept']}>
           {found.map((one) => (
             <tr key={idOf(one)}>
@@ -51,8 +60,8 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
                 <KeyOf {...one} />
                 {one.isProbable === true && <small>probable</small>}
               </th>
-              <Side side={one.lost} />
-              <Side side={one.kept} />
+              <Side side={one.lost} other={one.kept} />
+              <Side side={one.kept} other={one.lost} />
             </tr>
           ))}
         </Table>
@@ -62,14 +71,16 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
 }
 
 /** The latest of the lost updates that the event counts. */
-export function LostUpdatesOf({ found, ...event }: TimelineEvent & { readonly found: Found }): JSX.Element {
+export function LostUpdatesOf({ found, ...event }: TimelineEvent & { readonly found: Found }): JSX.Element | null {
+  const { rights } = useContext(Access)
+  if (readablePrefixes(rights, '').length === 0) return null
   const own = lostUpdatesOf(event, found)
   return (
     <ul>
       {own.slice(0, PER_EVENT_MAX).map((one) => (
         <li key={idOf(one)}>
-          <KeyOf {...one} />: lost <Value side={one.lost} /> ({one.lost.node}), kept <Value side={one.kept} /> (
-          {one.kept.node})
+          <KeyOf {...one} />: lost <Value side={one.lost} other={one.kept} /> ({one.lost.node}), kept{' '}
+          <Value side={one.kept} other={one.lost} /> ({one.kept.node})
         </li>
       ))}
       <li>
@@ -99,10 +110,12 @@ function KeyOf({ key, field }: Pick<ConflictReport, 'key' | 'field'>): JSX.Eleme
   )
 }
 
-function Side({ side }: { readonly side: ConflictReport['lost'] }): JSX.Element {
+type SideProps = Readonly<Record<'side' | 'other', ConflictReport['lost']>>
+
+function Side({ side, other }: SideProps): JSX.Element {
   return (
     <td>
-      <Value side={side} />
+      <Value side={side} other={other} />
       <small>
         <Timestamp atMs={side.writtenMs} /> at {side.node}
       </small>
@@ -110,7 +123,8 @@ function Side({ side }: { readonly side: ConflictReport['lost'] }): JSX.Element 
   )
 }
 
-function Value({ side: { kind, size, value } }: { readonly side: ConflictReport['lost'] }): JSX.Element {
+function Value({ side: { kind, size, value }, other }: SideProps): JSX.Element {
   if (kind === 'tombstone') return <em>deleted</em>
-  return <SafeText text={value === undefined ? `${size} bytes` : preview(Uint8Array.fromBase64(value))} />
+  if (value === undefined) return <>{size} bytes</>
+  return <SafeText text={previewAmong(Uint8Array.fromBase64(value), [Uint8Array.fromBase64(other.value ?? '')])} />
 }

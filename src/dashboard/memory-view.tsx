@@ -6,7 +6,10 @@ import { HearsayError } from '../core/errors.ts'
 import type { PrefixMemoryReport, StatusReport } from '../core/protocol/report.ts'
 import { backlogWords, isNearLimit, transferWords, usageWords } from '../diagnosis/memory.ts'
 import { count, namesOrCount, size } from '../diagnosis/words.ts'
+import { failureWords } from './parts/failure-words.ts'
+import { readablePrefixes } from './parts/identity.ts'
 import { SafeText, Table } from './parts/table.tsx'
+import { Timestamp } from './parts/timestamp.tsx'
 import { Access } from './parts/use-client.ts'
 
 const NODE_COLUMNS = [
@@ -22,10 +25,11 @@ const PREFIX_COLUMNS = ['Prefix', 'Keys', 'Memory', 'Backlog']
 
 type Lookup =
   | { readonly kind: 'idle' | 'reading' }
-  | { readonly kind: 'found'; readonly report: PrefixMemoryReport }
+  | { readonly kind: 'found'; readonly report: PrefixMemoryReport; readonly node: string; readonly atMs: number }
   | { readonly kind: 'failed'; readonly message: string }
 
 export function MemoryView({ statuses }: { readonly statuses: readonly StatusReport[] }): JSX.Element {
+  const { rights } = useContext(Access)
   return (
     <>
       <Table columns={NODE_COLUMNS}>
@@ -33,7 +37,7 @@ export function MemoryView({ statuses }: { readonly statuses: readonly StatusRep
           <NodeRow key={status.name} status={status} />
         ))}
       </Table>
-      <Prefixes />
+      {readablePrefixes(rights, '').includes('') && <Prefixes />}
     </>
   )
 }
@@ -72,16 +76,16 @@ function NodeRow({ status }: { readonly status: StatusReport }): JSX.Element {
 
 /** This report scans all keys, so it runs only on request. */
 function Prefixes(): JSX.Element {
-  const { client } = useContext(Access)
+  const { client, node } = useContext(Access)
   const [lookup, setLookup] = useState<Lookup>({ kind: 'idle' })
   const open = async (prefix: string): Promise<void> => {
-    if (client === undefined || lookup.kind === 'reading') return
+    if (lookup.kind === 'reading') return
     setLookup({ kind: 'reading' })
     try {
-      setLookup({ kind: 'found', report: await client.admin.memoryByPrefix({ prefix }) })
+      setLookup({ kind: 'found', report: await client.admin.memoryByPrefix({ prefix }), node, atMs: Date.now() })
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
-      setLookup({ kind: 'failed', message: error.message })
+      setLookup({ kind: 'failed', message: failureWords('find the largest prefixes', error) })
     }
   }
   return (
@@ -92,6 +96,11 @@ function Prefixes(): JSX.Element {
         </button>{' '}
         <span role="status" class="quiet">
           {lookup.kind === 'reading' && 'Reading all keys…'}
+          {lookup.kind === 'found' && (
+            <>
+              At {lookup.node}, as of <Timestamp atMs={lookup.atMs} />
+            </>
+          )}
         </span>
       </p>
       {lookup.kind === 'failed' && <p class="notice fail">{lookup.message}</p>}

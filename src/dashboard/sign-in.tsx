@@ -1,28 +1,43 @@
 /** The form that asks for a token in a cluster with a secret, and explains how to get one. */
 
 import type { JSX } from 'preact'
-import type { Answered } from './parts/server-call.ts'
 import { SafeText } from './parts/table.tsx'
 import { onTextSubmit } from './parts/text-submit.ts'
 
 /** `fetch` rejects other characters in a header, which would look like a server that does not respond. */
 const TOKEN_PATTERN = '\\s*[\\x21-\\x7e]+\\s*'
 
+/** A node puts this before the reason why it refuses a token. */
+export const REFUSED_TOKEN = 'the token is not valid here: '
+export const INCOMPLETE_TOKEN = 'it does not consist of three parts'
+
 interface SignInProps {
-  /** The response of the server to the current token, or to a request without one. */
-  readonly failure: NonNullable<Answered<never>['failure']>
+  /** Why the previous token is not valid. */
+  readonly refusal: string | undefined
   readonly signIn: (token: string) => void
 }
 
-export function SignIn({ failure, signIn }: SignInProps): JSX.Element {
-  const refusal = refusalOf(failure)
+export function SignIn(props: SignInProps): JSX.Element {
+  return (
+    <>
+      <header>
+        <h1>hearsay</h1>
+      </header>
+      <main>
+        <TokenForm {...props} />
+      </main>
+    </>
+  )
+}
+
+function TokenForm({ refusal, signIn }: SignInProps): JSX.Element {
   return (
     <form class="sign-in card" onSubmit={onTextSubmit((typed) => signIn(typed.trim()))}>
       <h2>Sign in</h2>
       <p>This cluster is protected by a secret. Paste an access token to open its dashboard.</p>
       {refusal !== undefined && (
         <p role="alert" class="notice fail">
-          <SafeText text={refusal} />
+          <SafeText text={refusalWords(refusal)} />
         </p>
       )}
       <label for="token">Token</label>
@@ -41,11 +56,8 @@ export function SignIn({ failure, signIn }: SignInProps): JSX.Element {
   )
 }
 
-/** `undefined` if the server has not seen a token yet. Its message is then meant for programs. */
-function refusalOf({ status, message }: SignInProps['failure']): string | undefined {
-  if (message.startsWith('this node needs a token')) return undefined
-  if (status === 403) return 'Your token does not allow the Cluster view, which needs the status right.'
-  const reason = message.replace('the token is not valid here: ', '')
-  if (reason.includes('three parts')) return 'This is not a complete token. Copy it again.'
-  return `Your token was not accepted: ${reason}.`
+function refusalWords(refusal: string): string {
+  const reason = refusal.split(REFUSED_TOKEN).at(-1)
+  if (reason === INCOMPLETE_TOKEN) return 'This is not a complete token. Copy it again.'
+  return `Your token is not valid: ${reason}.`
 }

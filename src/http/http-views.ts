@@ -81,14 +81,15 @@ export class HttpViews {
   }
 
   #nodes(query: URLSearchParams, rights: Rights): Gathering {
-    checkQuery(query, ['key'])
+    checkQuery(query, ['key', 'base64'])
+    const wantsBytes = query.has('base64')
     const key = query.get('key') ?? undefined
     checkStatusRight(rights)
     if (key !== undefined && !mayRead(rights, key)) throw notAllowed('reading this key')
     return {
-      id: JSON.stringify(['nodes', key]),
+      id: JSON.stringify(['nodes', key, wantsBytes]),
       memberBytes: STATUS_BYTES + this.#valueBytesOf(key),
-      json: () => nodesJson(this.#views, key),
+      json: () => nodesJson(this.#views, key, wantsBytes),
     }
   }
 
@@ -126,7 +127,7 @@ export class HttpViews {
 }
 
 /** The reports of each node about itself and its peers, and the faults that they show. */
-async function nodesJson(views: Views, key: string | undefined): Promise<string> {
+async function nodesJson(views: Views, key: string | undefined, wantsBytes: boolean): Promise<string> {
   const all = await views.look(key)
   const nodes = all.map((view) => {
     const { name, url } = view
@@ -135,15 +136,15 @@ async function nodesJson(views: Views, key: string | undefined): Promise<string>
     const head = JSON.stringify({ name, url, roundTripMs, aheadMs, status, members })
     if (key === undefined) return head
     const { entry } = view
-    const shown = entry === undefined ? 'null' : entryLine(entry, valueUnlessOversized(entry.value))
+    const shown = entry === undefined ? 'null' : entryLine(entry, valueUnlessOversized(entry.value, wantsBytes))
     return `${head.slice(0, -1)},"entry":${shown}}`
   })
   const findings = diagnose(all.flatMap((view) => ('error' in view ? [] : [view.inspection])))
   return `{"nodes":[${nodes.join(',')}],"findings":${JSON.stringify(findings)}}`
 }
 
-function valueUnlessOversized(value: Uint8Array): string | undefined {
-  return value === PLACEHOLDER ? undefined : valueMember(value, jsonLine(value))
+function valueUnlessOversized(value: Uint8Array, wantsBytes: boolean): string | undefined {
+  return value === PLACEHOLDER ? undefined : valueMember(value, wantsBytes ? undefined : jsonLine(value))
 }
 
 /** The events of all nodes, and their recent metric samples. */

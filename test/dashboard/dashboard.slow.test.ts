@@ -9,6 +9,7 @@ import { HAS_CHROMIUM, startChromium, untilShown } from '../support/browser.ts'
 import { DocPage } from '../support/doc-page.ts'
 import { fill, SMALL } from '../support/full-store.ts'
 import { eventually, QUIET, startClient, startNode } from '../support/nodes.ts'
+import { controlsOf } from './page-controls.ts'
 
 const GZIPPED_BYTES_MAX = 100_000
 const ODD_KEY = 'odd/<img src=x onerror=document.title=1>\u202e'
@@ -27,16 +28,7 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
 
   const open = (hash = ''): Promise<void> => browser.open(`${a.url.replace('ws:', 'http:')}/?${Math.random()}${hash}`)
   const until = (selector: string, pattern: RegExp): Promise<string> => untilShown(browser, selector, pattern)
-  const click = (text: string): Promise<void> =>
-    browser.evaluate(
-      `[...document.querySelectorAll('button, a')].find((one) => one.innerText.trim() === ${JSON.stringify(text)}).click()`,
-    )
-  const type = (selector: string, text: string): Promise<void> =>
-    browser.evaluate(`{
-      const field = document.querySelector(${JSON.stringify(selector)})
-      field.value = ${JSON.stringify(text)}
-      field.dispatchEvent(new Event('input', { bubbles: true }))
-    }`)
+  const { click, type } = controlsOf(() => browser)
 
   beforeAll(async () => {
     const options = { ...QUIET, faults: true, conflictValues: true } as const
@@ -87,8 +79,8 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     expect(await until('.sign-in', /hearsay token --name/)).not.toContain('Authorization')
     await signIn('nonsense')
     await until('.sign-in [role=alert]', /not a complete token/)
-    await signIn(await locked.token({ name: 'ada', read: 'notes/' }))
-    await until('.sign-in [role=alert]', /needs the status right/)
+    await signIn(`${await locked.token({ name: 'ada', read: 'notes/' })}x`)
+    await until('.sign-in [role=alert]', /not valid: it was not signed/)
     await signIn(await locked.token({ name: 'ada', status: true, read: '' }))
     await until('.headline', /only active node/)
     await open()
@@ -104,6 +96,11 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
       window.fetch = () => new Promise(() => {})
     }`)
     await until('main', /last state that it reported/)
+    const colours = `['.disc', '.member.alive', '.quiet'].map((one) => {
+      const style = getComputedStyle(document.querySelector(one))
+      return one === '.disc' ? style.stroke : style.color
+    })`
+    expect(new Set(await browser.evaluate<string[]>(colours)).size, 'nodes are grey, not green').toBe(1)
   })
 
   it('keeps the text of an edit when another client changes the key, and replaces nothing unseen', async () => {
@@ -115,7 +112,6 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     expect(await until('[role=alert]', /Another client/)).toContain('"theirs"')
     expect(a.getSync('conf')).toBe('theirs')
     await click('Overwrite it with my text')
-    await click('Save')
     await until('.editor form', /Saved/)
     expect(a.getSync('conf')).toBe(2)
     await click('Delete')
@@ -185,22 +181,23 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await open('#/keys?in=&key=session')
     await until('.facts', /in 60 min/)
     await click('Delete')
-    await until('.undo', /session is deleted/)
+    await until('.undo', /session was deleted/)
     expect(a.hasSync('session')).toBe(false)
     expect(await browser.evaluate('document.activeElement.innerText')).toBe('Undo')
     await click('Undo')
-    await until('.undo', /session is restored/)
+    await until('.undo', /session was restored/)
     expect(a.getSync('session')).toBe('mine')
     expect(Math.abs(((await a.getEntry('session'))?.expiresAt ?? 0) - expiresAt)).toBeLessThan(5_000)
 
+    await until('.facts', /in 60 min/)
     await click('Delete')
-    await until('.undo', /session is deleted/)
+    await until('.undo', /session was deleted/)
     await a.put('session', 'theirs')
     await click('Undo')
-    await until('.undo', /session has a new value/)
+    await until('.undo', /session has got a new value/)
     expect(a.getSync('session')).toBe('theirs')
     await click('Replace it with the deleted value')
-    await until('.undo', /session is restored/)
+    await until('.undo', /session was restored/)
     expect(a.getSync('session')).toBe('mine')
   })
 
@@ -212,10 +209,10 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await until('.facts', /map with 2 fields/)
     await until('.editor table', /eggs\s+6\s+milk\s+{"litres":2}/)
     await click('Delete')
-    await until('.undo', /cart is deleted/)
+    await until('.undo', /cart was deleted/)
     expect(await cart?.size()).toBe(0)
     await click('Undo')
-    await until('.undo', /cart is restored/)
+    await until('.undo', /cart was restored/)
     expect(await cart?.entries()).toEqual(
       new Map<string, unknown>([
         ['eggs', 6],
@@ -224,21 +221,22 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     )
   })
 
-  it('follows the first members of a large ranking, and says that it cannot undo a delete', async () => {
+  it('follows the first members of a large ranking, and asks before a delete that it cannot undo', async () => {
     const board = a.ranking('board')
     await Promise.all(Array.from({ length: 300 }, (_, at) => board.set(`p${at}`, at)))
     await open('#/keys?in=&key=board')
-    await until('.editor', /ranking with 300 members.*p299\s+299\s+p298.*first 100\..*too large for Undo/s)
+    await until('.editor', /ranking with 300 members.*p299\s+299\s+p298.*first 100\./s)
     await board.add('new', 500)
     await until('.editor', /301 members.*new\s+500\s+p299/s)
-    // The page deletes only the version that it shows.
-    await until('.facts', new RegExp(`${(await a.getEntry('board'))?.version.time}/`))
+    await click('Delete')
+    await until('[role=alert]', /too large for Undo/)
+    expect(await board.size()).toBe(301)
     await click('Delete permanently')
     await until('.editor', /This key has no value/)
     await board.set('ada', 1)
     await until('.editor', /ranking with 1 member\b/)
     await click('Delete')
-    await until('.undo', /board is deleted/)
+    await until('.undo', /board was deleted/)
     await click('Undo')
     await until('.editor table', /ada\s+1/)
   })

@@ -3,7 +3,7 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { json } from '../../src/client/codecs/codec.ts'
-import { type LevelCursor, type LevelItem, listLevel } from '../../src/dashboard/keys/key-level.ts'
+import { type LevelCursor, type LevelItem, listFolders, listLevel } from '../../src/dashboard/keys/key-level.ts'
 import { embeddedStore } from '../../src/node/embedded-store.ts'
 import { StandaloneHost } from '../support/standalone-host.ts'
 
@@ -32,6 +32,8 @@ it('lists each key and each folder once, in any number of pages', async () => {
         )
         expect(new Set(found.map((item) => item.name))).toEqual(expected)
         expect(found.length).toBe(expected.size)
+        const folders = found.filter(({ isFolder }) => isFolder)
+        expect(await listFolders(store, prefix, undefined, limit)).toEqual(folders.slice(0, limit))
       }
     }),
     { numRuns: 30 },

@@ -118,5 +118,13 @@ it.runIf(HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', as
   await tabTo(/^timeline hello/)
   await press('Enter')
   await until(openKey, /Written[\s\S]* at n2/)
+  await browser.evaluate("location.hash = '#/cluster'")
+  await until('[aria-current=page]', /Cluster/)
+  await click(disc('n2'))
+  await click(disc('n3'))
+  await click(labelled('Pause n3'))
+  await until(answer, /^n3 is suspended/)
+  // The message goes by itself, because n3 resumes.
+  await until(answer, /^Drag a line/)
   expect(browser.complaints).toEqual([])
 })

@@ -21,6 +21,8 @@ export interface Level {
 }
 
 const PAGE_KEYS = 100
+/** The search for folders ends after this many keys, so that a huge flat store is not scanned again and again. */
+const FOLDER_SEARCH_KEYS_MAX = 100_000
 
 export async function listLevel(
   store: Pick<Store, 'keys'>,
@@ -39,9 +41,38 @@ export async function listLevel(
       const slash = key.indexOf('/', prefix.length)
       const name = slash < 0 ? key : key.slice(0, slash + 1)
       items.push({ name, isFolder: slash >= 0 })
-      // The first key that can follow those of a folder: `0` comes right after the slash.
-      cursor = slash < 0 ? { gt: key } : { gte: `${name.slice(0, -1)}0` }
+      cursor = slash < 0 ? { gt: key } : afterFolder(name)
     }
     if (keys.length < PAGE_KEYS) return { items, next: undefined }
   }
+}
+
+/** Lists only the folders of a level. */
+export async function listFolders(
+  store: Pick<Store, 'keys'>,
+  prefix: string,
+  from: LevelCursor,
+  limit: number,
+  signal?: AbortSignal,
+): Promise<readonly LevelItem[]> {
+  const folders: LevelItem[] = []
+  let cursor = from
+  let pageKeys = PAGE_KEYS
+  for (let read = 0; read < FOLDER_SEARCH_KEYS_MAX && folders.length < limit;) {
+    const keys = await store.keys({ prefix, ...cursor, limit: pageKeys, signal }).toArray()
+    const names = keys.map((key) => key.slice(0, key.indexOf('/', prefix.length) + 1))
+    for (const name of new Set(names)) if (name !== '') folders.push({ name, isFolder: true })
+    if (keys.length < pageKeys) break
+    read += keys.length
+    const lastFolder = names.at(-1)
+    cursor = lastFolder ? afterFolder(lastFolder) : { gt: keys.at(-1) ?? '' }
+    // Long runs of keys need few requests, and the keys of a large folder are not read.
+    pageKeys = lastFolder ? PAGE_KEYS : 2 * pageKeys
+  }
+  return folders.slice(0, limit)
+}
+
+/** The first key that can follow those of a folder: `0` comes right after the slash. */
+function afterFolder(name: string): LevelCursor {
+  return { gte: `${name.slice(0, -1)}0` }
 }

@@ -1,20 +1,29 @@
 /** The Keys view: a searchable list beside the editor of the open key. A narrow screen shows one of them at a time. */
 
 import type { JSX } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { mayRead } from '../../access/rights.ts'
+import { readablePrefixes } from '../parts/identity.ts'
 import { type KeysRoute, keysLink } from '../parts/route.ts'
 import { SafeText } from '../parts/table.tsx'
 import { onTextSubmit } from '../parts/text-submit.ts'
+import { Access } from '../parts/use-client.ts'
+import type { Draft } from './draft.ts'
 import { KeyEditor } from './key-editor.tsx'
-import { KeyList } from './key-list.tsx'
+import { Items, KeyList, type OpenPage } from './key-list.tsx'
 import { KeySearch } from './key-search.tsx'
-import { UndoDelete } from './undo-delete.tsx'
-import type { DeletedKey } from './use-key-value.ts'
+import { type DeletedKey, UndoDelete } from './undo-delete.tsx'
 
-export function KeysView({ prefix, selected }: KeysRoute): JSX.Element {
+export function KeysView({ prefix: asked, selected }: KeysRoute): JSX.Element {
+  const { rights, node, client } = useContext(Access)
+  const readable = readablePrefixes(rights, asked)
+  // A token for a single folder lands in it.
+  const prefix = (readable.length === 1 ? readable[0] : undefined) ?? asked
+  const drafts = useDrafts()
+  const pages = useMemo(() => new Map<string, OpenPage>(), [client, node])
   /** Incremented after each write by this page, to reload the list. */
   const [writes, setWrites] = useState(0)
-  const [deleted, setDeleted] = useState<DeletedKey>()
+  const [deleted, setDeleted] = useState<DeletedKey & { readonly atMs: number }>()
   const view = useRef<HTMLDivElement>(null)
   const written = (): void => setWrites((former) => former + 1)
   return (
@@ -22,10 +31,14 @@ export function KeysView({ prefix, selected }: KeysRoute): JSX.Element {
       <div class={selected === undefined ? 'keys' : 'keys open'} ref={view} tabIndex={-1}>
         <section class="list">
           <Path prefix={prefix} />
-          <KeySearch prefix={prefix} selected={selected}>
-            <KeyList key={prefix} prefix={prefix} selected={selected} writes={writes} />
-          </KeySearch>
           <NewKey prefix={prefix} />
+          <KeySearch prefix={prefix} selected={selected} writes={writes}>
+            {readable.length === 1 ? (
+              <KeyList key={`${node} ${prefix}`} prefix={prefix} selected={selected} writes={writes} pages={pages} />
+            ) : (
+              <ReadableFolders prefix={prefix} readable={readable} />
+            )}
+          </KeySearch>
         </section>
         {selected === undefined ? (
           <section class="quiet hint">
@@ -36,13 +49,24 @@ export function KeysView({ prefix, selected }: KeysRoute): JSX.Element {
             <a class="back" href={keysLink(prefix)}>
               ← All keys in <SafeText text={prefix === '' ? 'this cluster' : prefix} />
             </a>
-            <KeyEditor key={selected} name={selected} onWritten={written} onDeleted={setDeleted} />
+            {mayRead(rights, selected) ? (
+              <KeyEditor
+                key={`${node} ${selected}`}
+                name={selected}
+                drafts={drafts}
+                writes={writes}
+                onWritten={written}
+                onDeleted={(one) => setDeleted({ ...one, atMs: performance.now() })}
+              />
+            ) : (
+              <p class="notice warn">Your token does not allow reading this key.</p>
+            )}
           </section>
         )}
       </div>
       {deleted !== undefined && (
         <UndoDelete
-          key={deleted.sinceMs}
+          key={deleted.atMs}
           deleted={deleted}
           onWritten={written}
           onClose={() => {
@@ -55,8 +79,39 @@ export function KeysView({ prefix, selected }: KeysRoute): JSX.Element {
   )
 }
 
+/** Unsaved edits by key. They survive navigation, and the browser asks for confirmation before it closes the page. */
+function useDrafts(): Map<string, Draft> {
+  const drafts = useRef(new Map<string, Draft>()).current
+  useEffect(() => {
+    const ask = (event: Event): void => {
+      if (drafts.size > 0) event.preventDefault()
+    }
+    addEventListener('beforeunload', ask)
+    return () => removeEventListener('beforeunload', ask)
+  }, [])
+  return drafts
+}
+
+/** Stands in for a folder that the token cannot list as a whole. */
+function ReadableFolders({
+  prefix,
+  readable,
+}: {
+  readonly prefix: string
+  readonly readable: readonly string[]
+}): JSX.Element {
+  if (readable.length === 0) return <p class="notice warn">Your token does not allow reading this folder.</p>
+  return (
+    <>
+      <p class="quiet">Your token allows reading these keys:</p>
+      <Items items={readable.map((name) => ({ name, isFolder: true }))} prefix={prefix} selected={undefined} />
+    </>
+  )
+}
+
 function Path({ prefix }: { readonly prefix: string }): JSX.Element {
-  const ends = [...prefix.matchAll(/\//g)].map(({ index }) => index + 1)
+  // The prefix of a token need not end with a slash.
+  const ends = [...prefix.matchAll(/[^/]*\/|[^/]+$/g)].map(({ index, 0: part }) => index + part.length)
   return (
     <nav aria-label="Folder" class="path">
       <a href={keysLink('')}>all keys</a>
@@ -70,13 +125,17 @@ function Path({ prefix }: { readonly prefix: string }): JSX.Element {
 }
 
 function NewKey({ prefix }: { readonly prefix: string }): JSX.Element {
+  const { rights } = useContext(Access)
+  const mayCreate = rights.write.some((one) => one.startsWith(prefix) || prefix.startsWith(one))
   const open = (name: string): void => {
     if (name === '') return
     location.hash = name.endsWith('/') ? keysLink(prefix + name) : keysLink(prefix, prefix + name)
   }
   return (
     <form class="line" onSubmit={onTextSubmit(open)}>
-      <label for="new-key">Open or create a key or folder/{prefix !== '' && <SafeText text={` in ${prefix}`} />}</label>
+      <label for="new-key">
+        {mayCreate ? 'Open or create' : 'Open'} a key or folder/{prefix !== '' && <SafeText text={` in ${prefix}`} />}
+      </label>
       <input id="new-key" autocomplete="off" />
       <button type="submit">Open</button>
     </form>

@@ -16,7 +16,8 @@ export interface KeysRoute {
 }
 
 interface Route extends KeysRoute {
-  readonly tab: (typeof TABS)[number][0]
+  /** `undefined` if the address names none. */
+  readonly tab: (typeof TABS)[number][0] | undefined
 }
 
 export function useRoute(): Route {
@@ -31,7 +32,7 @@ export function useRoute(): Route {
 
 function readRoute(): Route {
   const [, name = '', search = ''] = /^#\/(\w+)(?:\?(.*))?$/.exec(location.hash) ?? []
-  const tab = TABS.find(([known]) => known === name)?.[0] ?? 'cluster'
+  const tab = TABS.find(([known]) => known === name)?.[0]
   const query = new URLSearchParams(search)
   return { tab, prefix: query.get('in') ?? '', selected: query.get('key') ?? undefined }
 }

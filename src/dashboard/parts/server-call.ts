@@ -1,6 +1,6 @@
 /** Calls of the page to the HTTP routes of its server. */
 
-import { useEffect, useState } from 'preact/hooks'
+import { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import type { SampleReport } from '../../core/protocol/report.ts'
 import type { DashboardSettings, NodeAddress } from '../../diagnosis/cluster-views.ts'
@@ -10,7 +10,7 @@ import type { TimelineEvent } from '../../diagnosis/timeline.ts'
 
 /** The answer of one node for one key. */
 export interface EntryAnswer {
-  readonly value?: unknown
+  /** Absent for a map, set or ranking with more than 1 MiB of JSON. */
   readonly base64?: string
   readonly version: Version
   readonly expiresAt?: number
@@ -33,18 +33,10 @@ export interface History {
   readonly events: readonly TimelineEvent[]
 }
 
-/** The answer of the server, or the reason why none came. */
-export interface Answered<T> {
-  readonly answer?: T | undefined
-  /** `status` is absent without a response, or if the response came from a proxy or a login page. */
-  readonly failure?: { readonly status?: number; readonly message: string } | undefined
-}
+export const NOT_RESPONDING = 'The server of this page is not responding.'
 
-const NOT_RESPONDING: Answered<never>['failure'] = { message: 'The server of this page is not responding.' }
-/** After this time, a poll is reported as unanswered. It keeps waiting, because the network may only be slow. */
-const OVERDUE_MS = 8_000
-
-export async function call<T>(path: string, token: string | undefined, body?: object): Promise<Answered<T>> {
+/** Throws a `HearsayError` without an answer. */
+export async function call<T>(path: string, token: string | undefined, body?: object): Promise<T> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
   if (body !== undefined) headers['content-type'] = 'application/json'
   const request = body === undefined ? { headers } : { method: 'POST', headers, body: JSON.stringify(body) }
@@ -52,15 +44,16 @@ export async function call<T>(path: string, token: string | undefined, body?: ob
   const servers = SETTINGS.controls === undefined ? [pageUrl()] : [SETTINGS.controls, pageUrl()]
   let response: Response | undefined
   for (const server of servers) response ??= await fetch(new URL(path, server), request).catch(() => undefined)
-  if (response === undefined) return { failure: NOT_RESPONDING }
+  if (response === undefined) throw new HearsayError('ERR_UNREACHABLE', NOT_RESPONDING)
   const { status } = response
   const answer: unknown = await response.json().catch(() => undefined)
-  if (response.ok && answer !== undefined) return { answer: answer as T }
-  const message = (answer as { error?: { message?: string } } | undefined)?.error?.message
-  if (message !== undefined) return { failure: { status, message } }
-  return {
-    failure: { message: `The server of this page responded with ${status}, and does not seem to be a hearsay node.` },
+  if (response.ok && answer !== undefined) return answer as T
+  const { error } = (answer ?? {}) as { readonly error?: Partial<Pick<HearsayError, 'code' | 'message'>> }
+  if (error?.code === undefined || error.message === undefined) {
+    const words = `The server of this page responded with ${status}, and does not seem to be a hearsay node.`
+    throw new HearsayError('ERR_UNREACHABLE', words)
   }
+  throw new HearsayError(error.code, error.message)
 }
 
 /** The settings that the server has written into the page. */
@@ -74,29 +67,4 @@ export const SETTINGS: DashboardSettings = JSON.parse(
  */
 export function pageUrl(): string {
   return `${location.origin}${location.pathname.replace(/\/?$/, '/')}`
-}
-
-/** Polls a path while the page is visible, unless `path` is undefined. A failure keeps the previous answer. */
-export function usePolled<T>(path: string | undefined, token: string | undefined, everyMs: number): Answered<T> {
-  const [state, setState] = useState<Answered<T>>({})
-  useEffect(() => {
-    if (path === undefined) return
-    let isCancelled = false
-    let timer: ReturnType<typeof setTimeout> | undefined
-    const poll = async (): Promise<void> => {
-      if (document.visibilityState === 'visible') {
-        timer = setTimeout(() => setState(({ answer }) => ({ answer, failure: NOT_RESPONDING })), OVERDUE_MS)
-        const { answer, failure } = await call<T>(path, token)
-        clearTimeout(timer)
-        if (!isCancelled) setState((former) => ({ answer: answer ?? former.answer, failure }))
-      }
-      if (!isCancelled) timer = setTimeout(poll, everyMs)
-    }
-    void poll()
-    return () => {
-      isCancelled = true
-      clearTimeout(timer)
-    }
-  }, [path, token, everyMs])
-  return state
 }

@@ -3,7 +3,9 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { withPlaceholders } from '../../client/calls/placeholders.ts'
 import type { WatchEvent } from '../../client/store/store.ts'
-import { Access, currentCursor, withRetries } from './use-client.ts'
+import { HearsayError } from '../../core/errors.ts'
+import { readablePrefixes } from './identity.ts'
+import { Access } from './use-client.ts'
 
 export type Change = Extract<WatchEvent<Uint8Array>, { type: 'put' | 'delete' }>
 
@@ -18,6 +20,8 @@ const SHOW_EVERY_MS = 250
 const READ_MAX = 250
 /** The rate is the mean of this many intervals. With only one, a slow but steady writer would often show as 0. */
 const RATE_INTERVALS = 8
+/** The delay before a watch is retried. */
+const RETRY_MS = 1_000
 
 interface LatestChanges {
   /** The newest first. */
@@ -25,36 +29,32 @@ interface LatestChanges {
   /** Changes per second, formatted for display. */
   readonly rate: string
   /** The error that ended the watch, if any. */
-  readonly failure: string | undefined
+  readonly failure: HearsayError | undefined
 }
 
-/** The latest changes, including those under earlier prefixes, and their rate. `isPaused` freezes only the list. */
+/** The latest readable changes, also those under earlier prefixes, and their rate. `isPaused` freezes only the list. */
 export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
-  const { client } = useContext(Access)
+  const { client, rights } = useContext(Access)
   const [changes, setChanges] = useState<readonly Change[]>([])
   const [rate, setRate] = useState('0')
-  const [failure, setFailure] = useState<string>()
-  const waiting = useRef<{ changes: Change[]; count: number; resume: () => void }>({
-    changes: [],
-    count: 0,
-    resume: () => {},
-  })
+  const [failure, setFailure] = useState<HearsayError>()
+  const waiting = useRef({ changes: [] as Change[], count: 0, rendered: Promise.withResolvers<void>() })
   useEffect(() => {
-    const follow = async (signal: AbortSignal): Promise<void> => {
+    const follow = async (readable: string, signal: AbortSignal): Promise<void> => {
       const { current } = waiting
-      const from = await currentCursor(client, prefix || 'a')
-      for await (const event of client.watch(withPlaceholders({ prefix, from, signal }))) {
+      for await (const event of client.watch(withPlaceholders({ prefix: readable, changesOnly: true, signal }))) {
         if (event.type !== 'put' && event.type !== 'delete') continue
         current.count++
         current.changes.push(event)
         if (current.changes.length > 2 * SHOWN_MAX) current.changes.splice(0, SHOWN_MAX)
-        if (current.count < READ_MAX) continue
-        await new Promise<void>((resolve) => {
-          current.resume = resolve
-        })
+        if (current.count >= READ_MAX) await current.rendered.promise
       }
     }
-    return withRetries(follow, (error) => setFailure(error.message))
+    setFailure(undefined)
+    const stop = new AbortController()
+    for (const readable of readablePrefixes(rights, prefix))
+      void withRetries(() => follow(readable, stop.signal), stop.signal, setFailure)
+    return () => stop.abort()
   }, [client, prefix])
   useEffect(() => {
     let sinceMs = performance.now()
@@ -67,7 +67,8 @@ export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
       setRate(`${current.count < READ_MAX ? '' : 'more than '}${perSecond.toLocaleString('en-US')}`)
       sinceMs = nowMs
       current.count = 0
-      current.resume()
+      current.rendered.resolve()
+      current.rendered = Promise.withResolvers()
       if (isPaused || current.changes.length === 0) return
       const fresh = current.changes.splice(0).reverse()
       setChanges((former) => [...fresh, ...former].slice(0, SHOWN_MAX))
@@ -75,4 +76,21 @@ export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
     return () => clearInterval(timer)
   }, [isPaused])
   return { changes, rate, failure }
+}
+
+/** Repeats `attempt` after retryable errors until the signal is aborted, and calls `fail` after any other. */
+async function withRetries(
+  attempt: () => Promise<void>,
+  signal: AbortSignal,
+  fail: (error: HearsayError) => void,
+): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error
+      if (!error.retryable) return signal.aborted ? undefined : fail(error)
+    }
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+  }
 }

@@ -1,18 +1,23 @@
 /** The WebSocket client with which the views read and watch keys, and its connection state. */
 
 import { type Context, createContext } from 'preact'
-import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { Client } from '../../client/client.ts'
-import { bytes, connect } from '../../client/index.browser.ts'
-import { HearsayError } from '../../core/errors.ts'
+import { useContext, useEffect, useMemo, useState } from 'preact/hooks'
+import { connectWithoutLeases, type LeaselessClient } from '../../client/client.ts'
+import { bytes } from '../../client/codecs/codec.ts'
+import { CLIENT_LINK } from '../../client/connection/connection.ts'
+import type { HearsayError } from '../../core/errors.ts'
+import { createWebSocketTransport } from '../../transport/browser-transport.ts'
+import type { Identity } from './identity.ts'
+import { type Polled, type PollOptions, type Read, usePolled } from './use-polled.ts'
 
-export type PageClient = Client<Uint8Array>
+export type PageClient = LeaselessClient<Uint8Array>
 
-interface PageAccess extends Omit<PageConnection, 'failure'> {
-  readonly token: string | undefined
+interface PageAccess extends Omit<PageConnection, 'failure'>, Identity {
+  /** Roughly how far the clock of the cluster is ahead of the browser's. */
+  readonly aheadMs: number
 }
 
-/** Provided at the root of the page. */
+/** Provided for the duration of one sign-in. */
 export const Access: Context<PageAccess> = createContext({} as PageAccess)
 
 interface PageConnection {
@@ -28,7 +33,8 @@ interface PageConnection {
 export function useClient(url: string, token: string | undefined): PageConnection {
   const [state, setState] = useState<PageConnection>()
   const client = useMemo(() => {
-    const made: PageClient = connect(url, {
+    const transport = createWebSocketTransport(CLIENT_LINK)
+    const made: PageClient = connectWithoutLeases({ transport }, url, {
       codec: bytes,
       token,
       discover: false,
@@ -53,50 +59,13 @@ function unopened(client: PageClient): PageConnection {
   return { client, node: 'this node', connectCount: 0, failure: undefined }
 }
 
-const CURSOR_WAIT_MS = 100
-/** The delay before a watch or read is retried. */
-const RETRY_MS = 1_000
-
-/**
- * Repeats `attempt` after retryable errors, and calls `fail` after any other. The returned function cancels the
- * retries and aborts the signal.
- */
-export function withRetries(
-  attempt: (signal: AbortSignal) => Promise<void>,
-  fail: (error: HearsayError) => void,
-): () => void {
-  const stop = new AbortController()
-  let timer: ReturnType<typeof setTimeout> | undefined
-  const begin = (): void => {
-    attempt(stop.signal).catch((error: unknown) => {
-      if (!(error instanceof HearsayError)) throw error
-      if (stop.signal.aborted) return
-      if (error.retryable) timer = setTimeout(begin, RETRY_MS)
-      else fail(error)
-    })
-  }
-  begin()
-  return () => {
-    stop.abort()
-    clearTimeout(timer)
-  }
-}
-
-/**
- * The cursor for a watch of changes from now on. A watch without one would first send all present entries, perhaps a
- * million. The token must allow `key`.
- */
-export async function currentCursor(client: PageClient, key: string): Promise<string> {
-  const probe = client.watch({ key })
-  try {
-    let event = await probe.next()
-    while (event.done !== true && event.value.type !== 'ready') event = await probe.next()
-    while (true) {
-      const { cursor } = probe
-      if (cursor !== '') return cursor
-      await new Promise((resolve) => setTimeout(resolve, CURSOR_WAIT_MS))
-    }
-  } finally {
-    await probe.return()
-  }
+/** Polls the node that the page names. The answers of another node are discarded, also if it has the same address. */
+export function useNodeRead<T>(read: Read<T>, options: PollOptions): Polled<T> {
+  const { client, node, connectCount } = useContext(Access)
+  const wake = useMemo(() => ({}), [connectCount, options.wake])
+  return usePolled(connectCount === 0 ? undefined : read, {
+    ...options,
+    question: [client, node, ...options.question],
+    wake,
+  })
 }

@@ -3,6 +3,7 @@
  */
 
 import { textOf } from '../../client/codecs/codec.ts'
+import { compareBytes } from '../../core/model/entry.ts'
 import { parseJson } from '../../core/model/json-text.ts'
 import { PLACEHOLDER } from '../../core/model/oversized-value.ts'
 import { escapeUnsafe } from '../../diagnosis/safe-text.ts'
@@ -11,56 +12,106 @@ export type ValueForm = 'json' | 'text' | 'bytes'
 
 const encoder = new TextEncoder()
 const PREVIEW_CHARS = 160
+/** An excerpt has so many bytes before and after a difference. */
+const EXCERPT_BYTES = 24
 
-/** The form that shows a value without loss. JSON with spaces around it is text, since typed spaces are dropped there. */
+/** A value in the editor. */
+export interface ValueText {
+  readonly form: ValueForm
+  /** The bytes from which the text was made. They are the value for as long as the text is unchanged. */
+  readonly source: Uint8Array
+  /** With the carriage returns that a text field would drop. */
+  readonly text: string
+}
+
+/** The form that suits a value best. */
 export function formOf(stored: Uint8Array): ValueForm {
   const text = textOf(stored)
   if (text === undefined) return 'bytes'
-  return text === text.trim() && parseJson(text) !== undefined ? 'json' : 'text'
+  return parseJson(text) === undefined ? 'text' : 'json'
 }
 
-/** JSON is indented, unless that would change a number or a name that occurs twice. */
-export function toEdited(stored: Uint8Array, form: ValueForm): string {
-  const text = form === 'bytes' ? undefined : textOf(stored)
-  if (text === undefined) return Array.from(stored, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
-  if (form === 'text') return text
-  try {
-    const value: unknown = JSON.parse(text)
-    return JSON.stringify(value) === text ? indented(value) : text
-  } catch {
-    return text
-  }
+/** An empty value fits every form, so that the user can replace a value with one of another form. */
+export function fitsForm(stored: Uint8Array, form: ValueForm): boolean {
+  if (form === 'bytes' || stored.length === 0) return true
+  return form === 'text' ? formOf(stored) !== 'bytes' : formOf(stored) === 'json'
+}
+
+/** Uses the `preferred` form if the value fits it. */
+export function toValueText(source: Uint8Array, preferred?: ValueForm): ValueText {
+  const form = preferred !== undefined && fitsForm(source, preferred) ? preferred : formOf(source)
+  if (form === 'bytes') return { form, source, text: toHex(source) }
+  const text = textOf(source) ?? ''
+  return { form, source, text: form === 'json' && isCompactJson(text) ? indented(JSON.parse(text)) : text }
+}
+
+/** The text as a text field holds it. */
+export function fieldText({ text }: Pick<ValueText, 'text'>): string {
+  return text.replace(/\r\n?/g, '\n')
+}
+
+/** Takes over only the part of the field that has changed, so that all other line ends stay as they are. */
+export function withTyped(value: ValueText, typed: string): ValueText {
+  const before = fieldText(value)
+  const sharedMax = Math.min(before.length, typed.length)
+  let head = 0
+  while (head < sharedMax && before[head] === typed[head]) head++
+  let tail = 0
+  while (head + tail < sharedMax && before.at(-1 - tail) === typed.at(-1 - tail)) tail++
+  const units = value.text.match(/\r\n|./gs) ?? []
+  const lineEnd = /\r?\n/.exec(value.text)?.[0] ?? '\n'
+  const inserted = typed.slice(head, typed.length - tail).replaceAll('\n', lineEnd)
+  return { ...value, text: units.slice(0, head).join('') + inserted + units.slice(units.length - tail).join('') }
+}
+
+/** Returns the same bytes in another form, or what the user must correct first. */
+export function withForm(value: ValueText, form: ValueForm): ValueText | string {
+  const stored = toStored(value)
+  if (typeof stored !== 'string') return toValueText(stored, form)
+  return value.form === 'json' && form === 'text' ? { ...value, form } : stored
+}
+
+/** Returns the bytes to store, or what the user must correct. */
+export function toStored({ form, source, text }: ValueText): Uint8Array | string {
+  if (text === toValueText(source, form).text) return source
+  if (form === 'text') return encoder.encode(text)
+  if (form === 'json') return toStoredJson(text, source)
+  const digits = text.replace(/\s+/g, '')
+  if (!/^([0-9a-f]{2})*$/i.test(digits)) return 'Bytes are pairs of hexadecimal digits, as in 00 ff 7b.'
+  return Uint8Array.fromHex(digits)
 }
 
 /**
- * Returns the bytes to store, or what the user must correct. As with `hearsay put`, a word needs no quotes: text that is not
- * JSON becomes a JSON string, and so does a number that programs would read as infinite, such as the commit 2e12345.
+ * As with `hearsay put`, a word needs no quotes: text that is not JSON becomes a JSON string, and so does a number that
+ * programs would read as infinite, such as the commit 2e12345.
  */
-export function toStored(edited: string, form: ValueForm): Uint8Array | string {
-  if (form === 'text') return encoder.encode(edited)
-  if (form === 'bytes') {
-    const digits = edited.replace(/\s+/g, '')
-    if (!/^([0-9a-f]{2})*$/i.test(digits)) return 'Bytes are pairs of hexadecimal digits, as in 00 ff 7b.'
-    return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
-  }
+function toStoredJson(text: string, source: Uint8Array): Uint8Array | string {
   try {
-    const value: unknown = JSON.parse(edited)
-    if (Math.abs(Number(edited)) === Number.POSITIVE_INFINITY) return encoder.encode(JSON.stringify(edited.trim()))
-    const compact = JSON.stringify(value)
-    // Numbers with more digits than a program reads stay as they were typed.
-    return encoder.encode(indented(value) === edited ? compact : edited.trim())
+    JSON.parse(text)
   } catch (error) {
     // With one quote or bracket too few, the value would silently become another one.
-    if (!/^\s*["{[]/.test(edited)) return encoder.encode(JSON.stringify(edited.replace(/\r?\n$/, '')))
+    if (!/^\s*["{[]/.test(text)) return encoder.encode(JSON.stringify(text.replace(/\r?\n$/, '')))
     const why = error instanceof Error ? error.message : error
     return `This looks like JSON, but is not valid: ${why}. Correct it, or choose Text to store it unchanged.`
   }
+  if (Math.abs(Number(text)) === Number.POSITIVE_INFINITY) return encoder.encode(JSON.stringify(text.trim()))
+  const hasOwnLayout = source.length > 0 && !isCompactJson(textOf(source) ?? '')
+  return encoder.encode(hasOwnLayout ? text : compacted(text))
 }
 
-/** Like `toStored`, but keeps the exact bytes of a value that was not edited, as when only its expiry changes. */
-export function toSaved(edited: string, form: ValueForm, stored: Uint8Array | undefined): Uint8Array | string {
-  const isUnchanged = stored !== undefined && form === formOf(stored) && edited === toEdited(stored, form)
-  return isUnchanged ? stored : toStored(edited, form)
+/** Only such JSON is shown indented, because only then does `compacted` lead back to the same bytes. */
+function isCompactJson(text: string): boolean {
+  const value = parseJson(text)
+  return value !== undefined && JSON.stringify(value) === text
+}
+
+/** Undoes `indented`. Numbers stay as they were typed, even with more digits than a program reads. */
+function compacted(json: string): string {
+  return json.replace(/"(?:[^"\\]|\\.)*"|\s+/g, (token) => (token[0] === '"' ? JSON.stringify(JSON.parse(token)) : ''))
+}
+
+function toHex(stored: Uint8Array): string {
+  return stored.toHex().replace(/..(?!$)/g, '$& ')
 }
 
 /** Escapes invisible characters, which reveals them without changing the JSON value. */
@@ -77,7 +128,30 @@ export function preview(stored: Uint8Array): string {
 }
 
 /** Truncates and escapes text for a one-line preview. */
-export function previewText(text: string): string {
+function previewText(text: string): string {
   const line = escapeUnsafe(text.slice(0, PREVIEW_CHARS + 1))
   return line.length > PREVIEW_CHARS ? `${line.slice(0, PREVIEW_CHARS)}…` : line
+}
+
+/** Like `preview`, but shows the place at which the value differs from the most similar of the others. */
+export function previewAmong(stored: Uint8Array, others: readonly Uint8Array[]): string {
+  const different = others.filter((other) => compareBytes(stored, other) !== 0)
+  const at = Math.max(0, ...different.map((other) => sharedBytes(stored, other)))
+  const isText = textOf(stored) !== undefined
+  if (isText && at < 2 * EXCERPT_BYTES) return preview(stored)
+  const toBoundary = (offset: number): number => {
+    const isWithinCharacter = isText && ((stored[offset] ?? 0) & 0xc0) === 0x80
+    return isWithinCharacter ? toBoundary(offset - 1) : offset
+  }
+  const start = toBoundary(Math.max(0, at - EXCERPT_BYTES))
+  const end = toBoundary(at + EXCERPT_BYTES)
+  const part = stored.subarray(start, end)
+  const words = isText ? escapeUnsafe(textOf(part) ?? '') : toHex(part)
+  const excerpt = `${words}${end < stored.length ? '…' : ''}`
+  return start === 0 ? excerpt : `from byte ${start.toLocaleString('en-US')}: …${excerpt}`
+}
+
+function sharedBytes(one: Uint8Array, other: Uint8Array): number {
+  const at = one.findIndex((byte, index) => byte !== other[index])
+  return at < 0 ? one.length : at
 }
