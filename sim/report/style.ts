@@ -142,7 +142,7 @@ h2 { font-size: 14px; font-weight: 650; }
 #findings td button { border: 0; background: none; padding: 0; min-height: 0; text-align: inherit; }
 #faults :is(td, th):nth-child(-n + 2) { width: 1%; white-space: nowrap; text-align: right; }
 #losses td button { width: max-content; max-width: 40ch; }
-#losses .hint { white-space: nowrap; }
+#losses span.hint { white-space: nowrap; }
 .more { margin: 6px 14px 10px; }
 #key-field { width: 21ch; font-family: var(--mono); }
 #key-answer { color: var(--soft); font-size: 12.5px; min-width: 9ch; }

@@ -52,10 +52,13 @@ interface SessionProps {
 export function Session({ identity, onEnd }: SessionProps): JSX.Element {
   const { token, rights, expiresAtMs } = identity
   const [url, setUrl] = useState(NODES.find((node) => isOwn(node.url))?.url ?? OWN_URL)
-  const hasKeys = readablePrefixes(rights, '').length > 0
+  const readable = readablePrefixes(rights, '')
+  const hasKeys = readable.length > 0
+  const isLimited = hasKeys && !readable.includes('')
   const tabs = TABS.filter(([name]) => (name === 'cluster' ? rights.status : hasKeys))
   const route = useRoute()
-  const tab = (tabs.find(([name]) => name === route.tab) ?? tabs[0])?.[0]
+  const wanted = route.tab ?? (isLimited ? 'keys' : 'cluster')
+  const tab = (tabs.find(([name]) => name === wanted) ?? tabs[0])?.[0]
   /** The folder and key that reopen when the user returns to the Keys tab. */
   const keys = useRef(route)
   if (tab === 'keys') keys.current = route

@@ -266,7 +266,8 @@ describe.runIf(HAS_CHROMIUM)('the dashboard', () => {
     })
 
     it('chooses among its prefixes, and saves where it may write', async () => {
-      await open({ name: 'bob', read: 'users/', write: 'flags/' })
+      await open({ name: 'bob', read: 'users/', write: 'flags/', status: true })
+      await until('[aria-current=page]', /Keys/)
       await until('.items', /^flags\/\s+users\/$/)
       await type('#search', 'a')
       await click('Find')
@@ -301,7 +302,7 @@ describe.runIf(HAS_CHROMIUM)('the dashboard', () => {
     await click('Find')
     await until('.found', /200 found.*k1199\s+Find more/s)
     await click('Find more')
-    await until('.found', /page 2\s+many\/k1200/)
+    await until('.found', /page 2.*\s+many\/k1200/)
     await type('#new-key', 'new')
     await click('Open')
     await until('.editor', /no value/)

@@ -68,6 +68,11 @@ describe('the text of a value', () => {
     expect(preview(Uint8Array.of(255, 0))).toBe('2 bytes')
   })
 
+  it('shows JSON that is too deep to indent', () => {
+    const deep = '['.repeat(60_000) + ']'.repeat(60_000)
+    expect(toStored(toValueText(encode(deep)))).toEqual(encode(deep))
+  })
+
   it('takes words without quotes, as the command line does', () => {
     expect(stored('left', 'json')).toEqual(encode('"left"'))
     expect(stored('2e12345', 'json')).toEqual(encode('"2e12345"'))

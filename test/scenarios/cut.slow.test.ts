@@ -89,6 +89,15 @@ it.runIf(HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', as
   await until(answer, /^n1 stored "from n1" as hello/)
   await browser.evaluate("location.hash = '#/keys'")
   await until('.divergence', /keys of n1, which cannot reach n3.*may differ/)
+  await browser.evaluate("location.hash = '#/keys?in=&key=hello'")
+  await until('#value', /from n1/, 'value')
+  await browser.evaluate(`{
+    const select = document.querySelector('header select')
+    select.selectedIndex = 2
+    select.dispatchEvent(new Event('change'))
+  }`)
+  await until('.list', /1 key at n3/)
+  await until('#value', /from n3/, 'value')
   await browser.evaluate("location.hash = '#/cluster'")
   await until('[aria-current=page]', /Cluster/)
   await click(labelled('Heal the network'))

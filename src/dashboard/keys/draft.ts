@@ -132,10 +132,14 @@ export async function ttlUntil(client: LeaselessClient<Uint8Array>, key: string,
   const push = (item: WatchItem): void => {
     if (typeof item === 'object' && 'at' in item) resolve(unixMsFromHlc(item.at))
   }
+  const askedMs = performance.now()
   const watch = bytes.watch({ gte: key, lte: key }, undefined, { hasRoom: true, isChangesOnly: true, push }, reject)
   const timer = setTimeout(() => reject(new HearsayError('ERR_TIMEOUT', 'no cursor has arrived')), bytes.timeoutMs)
   try {
-    return Math.round(expiresAt - (await promise) - (link.roundTripMs ?? 0))
+    const nodeMs = await promise
+    // The cursor may have been delayed, and the link's figure may date from a slow handshake.
+    const roundTripMs = Math.min(performance.now() - askedMs, link.roundTripMs ?? 0)
+    return Math.round(expiresAt - nodeMs - roundTripMs)
   } finally {
     clearTimeout(timer)
     watch.stop()

@@ -72,9 +72,10 @@ function Results({ prefix, selected, writes, text }: SearchProps & { readonly te
   return (
     <div class="found">
       <p role="status" ref={summary} tabIndex={-1}>
-        {found.length} found among {count(read, 'key')} at {node}
+        {found.length} found at {node}, {count(read, 'key')} read
         {ends.length > 0 && `, page ${ends.length + 1}`}
         {state === 'running' && '…'}
+        {state === 'full' && '; there may be more'}
       </p>
       <Freshness of={polled} doing="search these keys" />
       <Items items={found.map((name) => ({ name, isFolder: false }))} prefix={prefix} selected={selected} isWhole />

@@ -11,6 +11,7 @@ import type { MergedType } from '../../core/values/reading.ts'
 
 /** The maximum number of elements read. Undo is available only for a value that was read completely. */
 const READ_ELEMENTS_MAX = 256
+const NUMBER_BYTES_MAX = 32
 const HIGHEST_FIRST = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY] as const
 
 export interface MergedState {
@@ -56,7 +57,9 @@ export async function readKey(
   const { entry: head } = await partsOf(client).bytes.read(key, false, undefined)
   if (head?.kind !== 'live') return null
   const { time, origin, expiresAt } = head
-  if (former && former.merged === undefined && isSameWrite(former.version, head)) return { ...former, expiresAt }
+  // An increment from another node can turn a number into a counter without a new version.
+  const isSettled = former != null && former.merged === undefined && former.value.length > NUMBER_BYTES_MAX
+  if (isSettled && isSameWrite(former.version, head)) return { ...former, expiresAt }
   const merged = await readMerged(client, key)
   const withoutBytes = { value: new Uint8Array(), version: { time, origin }, expiresAt, merged }
   if (isCollection(withoutBytes)) return withoutBytes

@@ -7,7 +7,7 @@ import { Access, useNodeRead } from '../parts/use-client.ts'
 import type { Polled } from '../parts/use-polled.ts'
 import { type KeyValue, readKey } from './key-value.ts'
 
-const EVERY_MS = 250
+const EVERY_MS = 500
 
 interface Reading {
   readonly held: KeyValue | null

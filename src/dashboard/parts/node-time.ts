@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { pageUrl } from './server-call.ts'
-import { usePolled } from './use-polled.ts'
+import { isOld, usePolled } from './use-polled.ts'
 
 const EVERY_MS = 60_000
 /** The header `Date` has whole seconds, so a smaller difference says nothing about the clocks. */
@@ -10,8 +10,8 @@ const TOLERANCE_MS = 2_000
 
 /** Roughly how far the server's clock is ahead of the browser's, ms; `undefined` until the server has been asked. */
 export function useServerAheadMs(): number | undefined {
-  const { answer, failure } = usePolled(readAheadMs, { everyMs: EVERY_MS, question: [] })
-  return answer ?? (failure && 0)
+  const polled = usePolled(readAheadMs, { everyMs: EVERY_MS, question: [] })
+  return polled.answer ?? (isOld(polled) ? 0 : undefined)
 }
 
 async function readAheadMs(): Promise<number> {

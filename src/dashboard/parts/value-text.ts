@@ -42,7 +42,7 @@ export function toValueText(source: Uint8Array, preferred?: ValueForm): ValueTex
   const form = preferred !== undefined && fitsForm(source, preferred) ? preferred : formOf(source)
   if (form === 'bytes') return { form, source, text: toHex(source) }
   const text = textOf(source) ?? ''
-  return { form, source, text: form === 'json' && isCompactJson(text) ? indented(JSON.parse(text)) : text }
+  return { form, source, text: form === 'json' ? (indented(text) ?? text) : text }
 }
 
 /** The text as a text field holds it. */
@@ -95,28 +95,33 @@ function toStoredJson(text: string, source: Uint8Array): Uint8Array | string {
     return `This looks like JSON, but is not valid: ${why}. Correct it, or choose Text to store it unchanged.`
   }
   if (Math.abs(Number(text)) === Number.POSITIVE_INFINITY) return encoder.encode(JSON.stringify(text.trim()))
-  const hasOwnLayout = source.length > 0 && !isCompactJson(textOf(source) ?? '')
+  const hasOwnLayout = source.length > 0 && indented(textOf(source) ?? '') === undefined
   return encoder.encode(hasOwnLayout ? text : compacted(text))
 }
 
-/** Only such JSON is shown indented, because only then does `compacted` lead back to the same bytes. */
-function isCompactJson(text: string): boolean {
-  const value = parseJson(text)
-  return value !== undefined && JSON.stringify(value) === text
+/**
+ * Indents compact JSON, and escapes invisible characters, which reveals them without changing the value. Returns
+ * `undefined` for any other text, because `compacted` would not lead back to its bytes.
+ */
+function indented(text: string): string | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    return JSON.stringify(value) === text ? escapeUnsafe(JSON.stringify(value, undefined, 2), '\n') : undefined
+  } catch {
+    // The text is no JSON, or is nested too deeply.
+    return undefined
+  }
 }
 
 /** Undoes `indented`. Numbers stay as they were typed, even with more digits than a program reads. */
 function compacted(json: string): string {
-  return json.replace(/"(?:[^"\\]|\\.)*"|\s+/g, (token) => (token[0] === '"' ? JSON.stringify(JSON.parse(token)) : ''))
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+/g, (token) =>
+    token[0] === '"' ? JSON.stringify(JSON.parse(token)) : '',
+  )
 }
 
 function toHex(stored: Uint8Array): string {
   return stored.toHex().replace(/..(?!$)/g, '$& ')
-}
-
-/** Escapes invisible characters, which reveals them without changing the JSON value. */
-function indented(value: unknown): string {
-  return escapeUnsafe(JSON.stringify(value, undefined, 2), '\n')
 }
 
 /** One line for a list. */
@@ -148,7 +153,7 @@ export function previewAmong(stored: Uint8Array, others: readonly Uint8Array[]):
   const part = stored.subarray(start, end)
   const words = isText ? escapeUnsafe(textOf(part) ?? '') : toHex(part)
   const excerpt = `${words}${end < stored.length ? '…' : ''}`
-  return start === 0 ? excerpt : `from byte ${start.toLocaleString('en-US')}: …${excerpt}`
+  return start === 0 ? excerpt : `…${excerpt} (from byte ${start.toLocaleString('en-US')})`
 }
 
 function sharedBytes(one: Uint8Array, other: Uint8Array): number {

@@ -101,7 +101,7 @@ function WriteCell({
       <span class="hint">
         at {write.node}, {roughSeconds(write.atMs)}
       </span>
-      {why !== undefined && <div class="hint met">{why}</div>}
+      {why !== undefined && <div class="hint">{why}</div>}
     </td>
   )
 }
