@@ -39,6 +39,7 @@ export type {
   AddOptions,
   AgreeOptions,
   BatchAdd,
+  BatchCheck,
   BatchDelete,
   BatchOperation,
   BatchOptions,

@@ -41,21 +41,21 @@ export class DetourGuarantees {
     this.#home = home
   }
 
-  /** Extends the wait of a redirected call until the earlier calls on its key have been sent or have failed. */
-  inOrder(key: string, wait: Promise<void>, { signal, timeout = this.#home.timeoutMs }: CallOptions): Promise<void> {
+  /** Extends the wait of a redirected call until the earlier calls on its keys have been sent or have failed. */
+  inOrder(keys: readonly string[], wait: Promise<unknown>, { signal, timeout = this.#home.timeoutMs }: CallOptions): Promise<void> {
     return new Promise((resolve, reject) => {
       // The wait has the same timeout, and its error says more.
       const late = (): unknown => wait.then(() => reject(timeoutError(timeout, false)), reject)
       const cancel = this.#home.timers.after(Math.min(timeout, TIMEOUT_MS_MAX), late)
       const release = onAbort(signal, (aborted) => reject(abortedError(aborted, false)))
       wait.catch(reject)
-      const turn = Promise.allSettled([this.#turns.get(key), wait]).then(() => {
-        if (this.#turns.get(key) === turn) this.#turns.delete(key)
+      const turn = Promise.allSettled([...keys.map((key) => this.#turns.get(key)), wait]).then(() => {
+        for (const key of keys) if (this.#turns.get(key) === turn) this.#turns.delete(key)
         cancel()
         release()
         resolve()
       })
-      this.#turns.set(key, turn)
+      for (const key of keys) this.#turns.set(key, turn)
     })
   }
 

@@ -4,15 +4,18 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
+import { spansKeys } from '../../core/model/write-request.ts'
 import { RELEASE, releaseName } from '../../core/protocol/release.ts'
 import type { NodeHello, Reply, Request } from '../../wire/client/messages.ts'
 
-type Write = Pick<Extract<Request, { kind: 'write' }>, 'changes' | 'condition' | 'ack'>
+type Write = Pick<Extract<Request, { kind: 'write' }>, 'changes' | 'condition' | 'ack' | 'agree'>
 
 /** Returns an error if the node could not decode the write. */
 export function unsupportedWriteError(node: NodeHello | undefined, write: Write): HearsayError | undefined {
   if (!isOlder(node)) return undefined
   if (write.changes.length === 0) return unconfirmedRemovalError(node)
+  const isAgreedBatch = write.changes.some(({ kind }) => kind === 'check') || (write.agree && spansKeys(write.changes))
+  if (isAgreedBatch) return tooOldError(node, 'check or agree on several keys')
   if (write.condition === undefined) return undefined
   const subject = write.condition === null ? 'ifVersion: null for a field or member' : 'the ifVersion of a whole batch'
   return tooOldError(node, `check ${subject}`)

@@ -130,5 +130,13 @@ export interface BatchAdd extends Pick<DeleteOptions, 'ifVersion'> {
   readonly ttl?: number | undefined
 }
 
+/** A condition on a key that a batch with `agree` does not write, such as `{ type: 'check', key: 'plan', ifVersion }`. */
+export interface BatchCheck {
+  readonly type: 'check'
+  readonly key: string
+  /** The version that the key must have. With `null`, it must have no value. */
+  readonly ifVersion: Version | null
+}
+
 /** An operation of a `batch`. */
-export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete | BatchTouch | BatchAdd
+export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete | BatchTouch | BatchAdd | BatchCheck

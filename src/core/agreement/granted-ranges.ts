@@ -20,6 +20,12 @@ interface Obstacle {
   readonly untilMs: number
 }
 
+/**
+ * What a range is for. `reads`: all calls of its attempt are reads. `batch`: the first range of a key in a batch, which by
+ * the rule `closed` is never open.
+ */
+export type RangeUse = 'writes' | 'reads' | 'batch'
+
 interface TimestampRange {
   readonly attempt: number
   readonly begin: number
@@ -28,8 +34,7 @@ interface TimestampRange {
   isFinished: boolean
   /** The latest end of an earlier range that was not finished. */
   readonly openUntil: number
-  /** Whether all calls of its attempt are reads. */
-  readonly isForReads: boolean
+  readonly use: RangeUse
   /** Like `openUntil`, but without ranges that are forgotten or served only reads. */
   readonly interruptedUntil: number
   obstacle?: Obstacle
@@ -73,12 +78,12 @@ export class GrantedRanges {
   }
 
   /** Returns whether the voter grants the range. The rule `order`. */
-  grant(key: string, attempt: number, begin: number, isForReads: boolean): boolean {
+  grant(key: string, attempt: number, begin: number, use: RangeUse): boolean {
     if (begin < Math.max(this.#floor, this.#find(key)?.end ?? 0)) return false
     const openUntil = this.openUntil(key)
     const interruptedUntil = this.interruptedUntil(key)
     const end = begin + RANGE_LENGTH
-    const range = { attempt, begin, end, isFinished: false, openUntil, isForReads, interruptedUntil }
+    const range = { attempt, begin, end, isFinished: false, openUntil, use, interruptedUntil }
     this.#former.delete(key)
     this.#latest.set(key, range)
     this.latestEnd = Math.max(this.latestEnd, range.end)
@@ -116,14 +121,15 @@ export class GrantedRanges {
   openUntil(key: string): number {
     const range = this.#find(key)
     if (range === undefined) return this.#forgottenOpenUntil
-    return range.isFinished ? range.openUntil : Math.max(range.openUntil, range.end)
+    const isOpen = !range.isFinished && range.use !== 'batch'
+    return isOpen ? Math.max(range.openUntil, range.end) : range.openUntil
   }
 
   /** The same for the open ranges that this voter remembers, and that a write has asked for. */
   interruptedUntil(key: string): number {
     const range = this.#find(key)
     if (range === undefined) return 0
-    const mayHaveWrite = !range.isFinished && !range.isForReads
+    const mayHaveWrite = !range.isFinished && range.use === 'writes'
     return mayHaveWrite ? Math.max(range.interruptedUntil, range.end) : range.interruptedUntil
   }
 

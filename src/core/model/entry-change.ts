@@ -12,6 +12,9 @@ export type ComputedChange =
   | (ChangeOf<'removeVersion'> & { readonly evenIfExpired?: true })
   | Delete
 
+/** A change of an agreed batch, which any node can apply with the same result. */
+export type DecidedChange = Extract<ComputedChange, { readonly kind: 'putUntil' | 'delete' }>
+
 export type EntryChange = PlainChange | ComputedChange
 
 /** Whether the change writes a touch: an entry with the stored value and a different expiry. */

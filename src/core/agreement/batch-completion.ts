@@ -1,0 +1,232 @@
+/**
+ * The second half of an agreed batch, which its coordinator and a repair run alike: it settles the decision, writes the
+ * values of a commit, has them confirmed, and deletes the notice. Invariant: no value is written before a quorum has
+ * agreed on the commit, and no notice is deleted before it has agreed on an abort or confirmed the values.
+ */
+
+import { invariant, type Refusal } from '../errors.ts'
+import type { Version } from '../model/entry.ts'
+import type { DecidedChange } from '../model/entry-change.ts'
+import type { Change } from '../model/write-request.ts'
+import type { Now } from '../protocol/step.ts'
+import type { BatchPorts } from './agreement-ports.ts'
+import { BatchAttempt, canAttempt, mayWrite } from './batch-attempt.ts'
+import { type Commit, decisionKeyOf, decodeDecision, encodeDecision, encodeNotice } from './batch-entries.ts'
+import { RANGE_MS } from './granted-ranges.ts'
+import { PAUSE_MS_MAX } from './grants.ts'
+import type { Call, CallEnd } from './key-calls.ts'
+import { keysOf, type Notice } from './notices.ts'
+
+/** How long a repair waits for the voters to agree on the decision, before it checks whether it is still needed. */
+const ASK_MS = 5 * RANGE_MS
+const TAKEN_OVER: Refusal = {
+  code: 'ERR_NO_MAJORITY',
+  reason: 'another node took over this batch before a majority of the voters had confirmed it',
+}
+
+/** A commit that its coordinator has just written. */
+interface Proposed {
+  readonly call: Call
+  readonly commit: Commit
+  readonly attempt: BatchAttempt
+}
+
+type Phase =
+  | { readonly kind: 'waiting'; readonly untilMs: number }
+  /** The voters confirm the commit of this node. */
+  | { readonly kind: 'deciding'; readonly attempt: BatchAttempt; readonly commit: Commit }
+  /** An agreed call finds the decision, or aborts the batch. */
+  | { readonly kind: 'asking' }
+  | { readonly kind: 'claiming'; readonly attempt: BatchAttempt }
+  /** `version`: the one for the caller. */
+  | { readonly kind: 'confirming'; readonly attempt: BatchAttempt; readonly version: Version }
+  /** The batch is over, but leaves its keys to the calls that it has blocked. */
+  | { readonly kind: 'resting'; readonly untilMs: number }
+
+export class BatchCompletion {
+  /** Until it is answered. A repair has none. */
+  call: Call | undefined
+  readonly keys: readonly string[]
+  readonly #ports: BatchPorts
+  /** The version of the notice with which this began. */
+  readonly #first: Notice
+  /** Known only once a quorum has agreed on it. */
+  #outcome: Commit | 'abort' | undefined
+  #phase: Phase
+  #failures = 0
+
+  private constructor(ports: BatchPorts, notice: Notice, phase: Phase) {
+    this.#ports = ports
+    this.#first = notice
+    this.#phase = phase
+    this.keys = keysOf(notice)
+  }
+
+  static ofCall(ports: BatchPorts, notice: Notice, { call, commit, attempt }: Proposed, now: Now): BatchCompletion {
+    const completion = new BatchCompletion(ports, notice, { kind: 'deciding', attempt, commit })
+    completion.call = call
+    const key = decisionKeyOf(notice.key)
+    const held = ports.node.state.store.heldWithoutValue(key)
+    invariant(held !== undefined, 'a coordinator has the decision that it has just written')
+    attempt.confirm([key], { time: held.time, origin: held.origin }, now)
+    return completion
+  }
+
+  /** Several voters may repair a notice, so each begins after a random pause. */
+  static ofRepair(ports: BatchPorts, notice: Notice, now: Now): BatchCompletion {
+    return new BatchCompletion(ports, notice, pauseOf(ports, now))
+  }
+
+  get noticeKey(): string {
+    return this.#first.key
+  }
+
+  get attempt(): BatchAttempt | undefined {
+    return 'attempt' in this.#phase ? this.#phase.attempt : undefined
+  }
+
+  /** The next timeout, monotonic ms. */
+  get dueMs(): number {
+    return 'untilMs' in this.#phase ? this.#phase.untilMs : (this.attempt?.dueMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  hasEnded({ monoMs }: Now): boolean {
+    return this.#phase.kind === 'resting' && monoMs >= this.#phase.untilMs
+  }
+
+  advance(now: Now): void {
+    const phase = this.#phase
+    if (phase.kind === 'waiting' && now.monoMs >= phase.untilMs) this.#resume(now)
+    if (!('attempt' in phase)) return
+    const { attempt } = phase
+    const verdict = attempt.verdict(now)
+    if (verdict === 'pending') return
+    if (verdict === 'no') this.#retry(attempt, now)
+    else if (phase.kind === 'confirming') this.#succeed(phase.version, attempt, now)
+    else {
+      if (phase.kind === 'deciding') this.#outcome = phase.commit
+      this.#apply(attempt, now)
+    }
+  }
+
+  /** Ends the call. The batch goes on without it. */
+  refuse({ code, reason }: Refusal): void {
+    if (this.call !== undefined) this.#ports.node.effects.refuse(this.call.op, code, reason, true)
+    this.call = undefined
+  }
+
+  get #notice(): Notice | undefined {
+    return this.#ports.notices.living.get(this.noticeKey)
+  }
+
+  #resume(now: Now): void {
+    const notice = this.#notice
+    const outcome = this.#outcome
+    if (notice === undefined || outcome === 'abort') this.#end(now.monoMs, now)
+    else if (!canAttempt(this.#ports, notice.key, now)) this.#phase = pauseOf(this.#ports, now)
+    else if (outcome === undefined && !notice.isApplied) this.#ask(now)
+    else if (notice.writes.length === 0) this.#succeed(this.#noVersion, undefined, now)
+    else this.#claim(notice, now)
+  }
+
+  /** The rule `repair`. */
+  #ask(now: Now): void {
+    const key = decisionKeyOf(this.noticeKey)
+    const value = encodeDecision({ kind: 'abort', notice: this.#first })
+    const onEnd = (end: CallEnd): void => {
+      const bytes = end.kind === 'answered' ? end.entry?.value : undefined
+      // The copy outlives the chunk of the store.
+      const decision = bytes && decodeDecision(Uint8Array.from(bytes))
+      this.#outcome = decision?.kind === 'abort' ? 'abort' : decision
+      this.#phase = decision === undefined ? pauseOf(this.#ports, now) : { kind: 'waiting', untilMs: 0 }
+    }
+    this.#phase = { kind: 'asking' }
+    const changes = [{ kind: 'put', key, value, ifVersion: null }] as const
+    this.#ports.callForBatch({ key, changes, untilMs: now.monoMs + ASK_MS, onEnd }, now)
+  }
+
+  /** The rule `once`: the voters also report their version of the notice. */
+  #claim({ key, time, origin, writes }: Notice, now: Now): void {
+    const ports = this.#ports
+    const begin = ports.node.state.clock.now(now.wallMs)
+    const claim = { kind: 'claim', key, attempt: ports.nextAttempt(), version: { time, origin }, begin } as const
+    this.#phase = { kind: 'claiming', attempt: new BatchAttempt(ports, claim, [key, ...writes], this.#failures, now) }
+  }
+
+  /** Writes the values unless some node has, and asks the voters to confirm them. */
+  #apply(attempt: BatchAttempt, now: Now): void {
+    if (this.#first.writes.length === 0) {
+      this.#succeed(this.#noVersion, attempt, now)
+      return
+    }
+    if (this.#notice?.isApplied === false) this.#writeValues(attempt.end, now)
+    const notice = this.#notice
+    if (notice?.isApplied !== true) {
+      this.#retry(attempt, now)
+      return
+    }
+    const version = { time: notice.time, origin: notice.origin }
+    attempt.confirm(notice.writes, version, now)
+    attempt.release()
+    this.#phase = { kind: 'confirming', attempt, version: this.#versionOfLastChange(notice) ?? version }
+  }
+
+  /** Writes nothing if the range has ended, or if this node cannot write. */
+  #writeValues(end: number, now: Now): void {
+    const commit = this.#outcome
+    const { key, writes } = this.#first
+    if (typeof commit !== 'object' || !mayWrite(this.#ports, key, now)) return
+    const applied = { kind: 'putUntil', key, value: encodeNotice({ writes, checks: [], isApplied: true }) } as const
+    const recorded = { changes: commit.changes.map(askedChangeOf), options: { agree: true, by: commit.by } }
+    this.#ports.writes.writeBatchWithin([...commit.changes, applied], end, now, recorded)
+  }
+
+  #versionOfLastChange(notice: Notice): Version | undefined {
+    const held = this.#ports.node.state.store.heldWithoutValue(notice.writes.at(-1) ?? '')
+    const isOfBatch = held?.origin === notice.origin && held.time < notice.time
+    return isOfBatch ? { time: held.time, origin: held.origin } : undefined
+  }
+
+  get #noVersion(): Version {
+    return { time: 0, origin: this.#ports.node.run.origin }
+  }
+
+  #retry(attempt: BatchAttempt, now: Now): void {
+    attempt.release()
+    this.#failures++
+    this.#phase = { kind: 'waiting', untilMs: attempt.endOfPause(now) }
+  }
+
+  #succeed(version: Version, attempt: BatchAttempt | undefined, now: Now): void {
+    const { node, election, isVoter } = this.#ports
+    attempt?.release()
+    const acks = election.quorumSize
+    if (this.call !== undefined)
+      node.effects.add({ kind: 'agreed', op: this.call.op, entry: undefined, version, acks, isEnough: true })
+    this.call = undefined
+    // Otherwise the next notice of a busy node would follow this one without a gap, and other callers would starve.
+    const mayHaveBlocked = this.#first.isInTheWay || this.#notice?.isInTheWay === true || !isVoter()
+    const tookMs = mayHaveBlocked && attempt !== undefined ? now.monoMs - attempt.startedMs : 0
+    this.#end(now.monoMs + node.options.rng() * Math.min(tookMs / 2, PAUSE_MS_MAX), now)
+  }
+
+  /** The rule `keep`. */
+  #end(restsUntilMs: number, now: Now): void {
+    const ports = this.#ports
+    this.refuse(TAKEN_OVER)
+    this.#phase = { kind: 'resting', untilMs: restsUntilMs }
+    const isOurs = this.#outcome === 'abort' || this.#notice !== undefined
+    const keys = [this.noticeKey, decisionKeyOf(this.noticeKey)]
+    const deletes = keys.map((key) => ({ kind: 'delete', key }) as const)
+    if (isOurs && keys.every((key) => mayWrite(ports, key, now))) ports.writes.writeHidden(deletes, now)
+  }
+}
+
+function pauseOf({ node }: BatchPorts, { monoMs }: Now): Phase {
+  return { kind: 'waiting', untilMs: monoMs + 1 + node.options.rng() * PAUSE_MS_MAX }
+}
+
+/** The change as the history records it. */
+function askedChangeOf(change: DecidedChange): Change {
+  return change.kind === 'delete' ? change : { kind: 'put', key: change.key, value: change.value }
+}

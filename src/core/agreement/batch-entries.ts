@@ -1,0 +1,88 @@
+/**
+ * The two hidden entries of an attempt of an agreed batch. Its *notice* names its keys, and its *decision* says whether
+ * it takes effect. Both are ordinary entries, so logs, the recovery of a seat and a reconfiguration preserve them.
+ */
+
+import { decodeJson, encodeJson } from '../history/manifest.ts'
+import type { Version } from '../model/entry.ts'
+import type { DecidedChange } from '../model/entry-change.ts'
+import { DECISIONS, NOTICES } from '../model/history-key.ts'
+import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
+
+const LINE_FEED = 10
+
+export interface NoticeContent {
+  readonly writes: readonly string[]
+  /** The keys that the batch only checks. */
+  readonly checks: readonly string[]
+  /** The rule `once`: this version of the notice was written in one piece with the values. */
+  readonly isApplied: boolean
+}
+
+export interface Commit {
+  readonly kind: 'commit'
+  /** The first version of the notice. */
+  readonly notice: Version
+  readonly changes: readonly DecidedChange[]
+  /** The name of the caller's token, for the history. */
+  readonly by: string | undefined
+}
+
+export type Decision = Commit | { readonly kind: 'abort'; readonly notice: Version }
+
+/** A delete has only a key. 0 stands for no expiry. */
+type ChangeHead = [key: string] | [key: string, valueBytes: number, expiresAt: number]
+type DecisionHead = [noticeTime: number, noticeOrigin: string, changes?: ChangeHead[], by?: string]
+
+export function decisionKeyOf(noticeKey: string): string {
+  return DECISIONS + noticeKey.slice(NOTICES.length)
+}
+
+export function noticeKeyOf(decisionKey: string): string {
+  return NOTICES + decisionKey.slice(DECISIONS.length)
+}
+
+export function encodeNotice({ writes, checks, isApplied }: NoticeContent): Uint8Array {
+  return encodeJson([writes, checks, isApplied])
+}
+
+export function decodeNotice(bytes: Uint8Array): NoticeContent {
+  const [writes, checks, isApplied] = decodeJson<[string[], string[], boolean]>(bytes)
+  return { writes, checks, isApplied }
+}
+
+/** One line of JSON, followed by the values. */
+export function encodeDecision(decision: Decision): Uint8Array {
+  const { time, origin } = decision.notice
+  const changes = decision.kind === 'commit' ? decision.changes : []
+  const head: DecisionHead =
+    decision.kind === 'commit' ? [time, origin, changes.map(headOf), decision.by ?? ''] : [time, origin]
+  const values = changes.flatMap((change) => (change.kind === 'delete' ? [] : [change.value]))
+  const parts = [keyBytesOf(`${JSON.stringify(head)}\n`), ...values]
+  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) {
+    bytes.set(part, at)
+    at += part.length
+  }
+  return bytes
+}
+
+/** The values are views of `bytes`. */
+export function decodeDecision(bytes: Uint8Array): Decision {
+  const lineEnd = bytes.indexOf(LINE_FEED)
+  const [time, origin, heads, by]: DecisionHead = JSON.parse(readKey(bytes, 0, lineEnd))
+  const notice = { time, origin }
+  if (heads === undefined) return { kind: 'abort', notice }
+  let at = lineEnd + 1
+  const changes = heads.map(([key, valueBytes, expiresAt]): DecidedChange => {
+    if (valueBytes === undefined) return { kind: 'delete', key }
+    at += valueBytes
+    return { kind: 'putUntil', key, value: bytes.subarray(at - valueBytes, at), expiresAt: expiresAt || undefined }
+  })
+  return { kind: 'commit', notice, changes, by: by || undefined }
+}
+
+function headOf(change: DecidedChange): ChangeHead {
+  return change.kind === 'delete' ? [change.key] : [change.key, change.value.length, change.expiresAt ?? 0]
+}
