@@ -8,7 +8,7 @@
 import { CHECKERS } from '../checkers/index.ts'
 import { CHECKS } from '../history/checks.ts'
 import { isWrite, namedKeys } from '../history/history.ts'
-import { type Invariant, PROGRAM_ENDS, Violation } from '../history/violation.ts'
+import { type Invariant, PROGRAM_ENDS, UndecidedCheck, Violation } from '../history/violation.ts'
 import type { Checker, MakeChecker, Scene } from '../oracle/checker.ts'
 import { NODES_KEEP_RUNNING } from '../run/simulation.ts'
 
@@ -22,7 +22,7 @@ const OF_OWN_CALLS: ReadonlySet<string> = new Set(['I30', 'I38'])
 const MOVING_SEEDS: ReadonlySet<string> = new Set(['relocate', 'reusedAddress'])
 
 export class UserVerdicts {
-  /** One for each guarantee that was broken, and excused. */
+  /** One for each guarantee that was broken and excused, or could not be checked. */
   readonly warnings: string[] = []
   readonly checkers: readonly MakeChecker[] = [
     (scene) => this.#observerOf(scene),
@@ -33,6 +33,10 @@ export class UserVerdicts {
 
   /** Whether the run passes despite this violation. If so, the trace gets a note. */
   excuses(violation: Violation): boolean {
+    if (violation instanceof UndecidedCheck) {
+      this.warnings.push(`${violation.id} could not be checked completely, since ${violation.finding}`)
+      return true
+    }
     const reason = this.#excuseOf(violation)
     if (reason === undefined) return false
     this.#scene?.world.say(`${violation.id} is no longer checked, since ${reason}. It has found: ${violation.finding}`)

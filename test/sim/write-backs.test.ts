@@ -91,7 +91,7 @@ describe('a failed condition on a value that was written back', () => {
     ledger.stepped({ name: 'n1' } as SimNode, { kind: 'turn' }, [{ kind: 'append', index: 0, record }], 0)
     const end: CallEnd = { at: 2, atMs: 0, outcome: 'changed', found: '', nodeUnixMs: 0, fastestUnixMs: 0, ...facts }
     const call: Call = { node: 'n1', change: { kind: 'delete', key: KEY, ifVersion }, begin: 1, beginMs: 0, end }
-    return new AgreedHistory(KEY, [call], ledger).registerCalls('trueTime').length > 0
+    return new AgreedHistory(KEY, [call], ledger, [end]).registerCalls('trueTime').length > 0
   }
 
   it('is excused if it names the replaced version', () => {

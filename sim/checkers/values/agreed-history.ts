@@ -16,6 +16,8 @@ export interface Call {
   readonly change: Change | undefined
   /** Set for a write without `agree`. */
   readonly isPlain?: true
+  /** An agreed batch is one call for each of its keys. These have the same number here, and the same events. */
+  readonly batch?: number | undefined
   /** The number of the event, and its true time. */
   readonly begin: number
   readonly beginMs: number
@@ -56,11 +58,12 @@ export class AgreedHistory {
   /** Text of a value → its entries, including write-backs and touches. */
   readonly #entries = new Map<string, Entry[]>()
 
-  constructor(key: string, calls: readonly Call[], ledger: Ledger) {
+  /** `ends`: those of all keys that share batches with this one, since such a key can reveal an expiry too. */
+  constructor(key: string, calls: readonly Call[], ledger: Ledger, ends: readonly CallEnd[]) {
     this.#key = key
     this.#calls = calls
     this.#ledger = ledger
-    this.#ends = calls.flatMap(({ end }) => end ?? []).sort((one, other) => one.at - other.at)
+    this.#ends = ends
     for (const entry of ledger.writesOf(key)) this.#entries.getOrInsert(textOf(entry), []).push(entry)
   }
 
@@ -73,9 +76,10 @@ export class AgreedHistory {
     if (end?.outcome === 'failed') return []
     if (change === undefined) {
       if (end === undefined) return []
-      return [registerCall(call, `reads "${end.found}"`, (value) => value === end.found && this.#mayFind(call, value))]
+      return [this.#registerCall(call, `reads "${end.found}"`, this.#finds(call, end.found))]
     }
     if (end?.outcome === 'changed') return this.#failedCondition(call, end, change.ifVersion)
+    if (change.kind === 'check') return [this.#check(call, change.ifVersion)]
     if (end === undefined && !this.#entries.has(textOf(change))) return []
     const expiry = change.kind === 'put' ? this.#expiry(call, change, clock) : []
     return [this.#write(call, change), ...expiry]
@@ -84,21 +88,34 @@ export class AgreedHistory {
   #write(call: Call, change: Change): RegisterCall {
     const { ifVersion } = change
     const written = textOf(change)
-    if (ifVersion === undefined) return registerCall(call, `writes "${written}"`, () => true, written)
-    const expected = ifVersion === null ? NO_VALUE : textOf(this.#ledger.writeAt(ifVersion))
-    const fits = (value: string): boolean => value === expected && this.#mayFind(call, value)
-    return registerCall(call, `writes "${written}" over "${expected}"`, fits, written)
+    if (ifVersion === undefined) return this.#registerCall(call, `writes "${written}"`, () => true, written)
+    const expected = this.#textAt(ifVersion)
+    return this.#registerCall(call, `writes "${written}" over "${expected}"`, this.#finds(call, expected), written)
+  }
+
+  #check(call: Call, ifVersion: Version | null | undefined): RegisterCall {
+    if (ifVersion === undefined) return this.#registerCall(call, 'checks nothing', () => true)
+    const expected = this.#textAt(ifVersion)
+    return this.#registerCall(call, `checks "${expected}"`, this.#finds(call, expected))
+  }
+
+  #textAt(version: Version | null): string {
+    return version === null ? NO_VALUE : textOf(this.#ledger.writeAt(version))
+  }
+
+  #finds(call: Call, expected: string): RegisterCall['fits'] {
+    return (value) => value === expected && this.#mayFind(call, value)
   }
 
   #failedCondition(call: Call, end: CallEnd, ifVersion: Version | null | undefined): readonly RegisterCall[] {
     if (ifVersion === null || ifVersion === undefined)
-      return [registerCall(call, 'finds a value', (value) => value !== NO_VALUE && this.#mayFind(call, value))]
+      return [this.#registerCall(call, 'finds a value', (value) => value !== NO_VALUE && this.#mayFind(call, value))]
     const expected = this.#ledger.writeAt(ifVersion)
     // A condition on anything but a value of this key always fails.
     if (expected?.kind !== 'live' || expected.key !== this.#key) return []
     const text = textOf(expected)
     if (this.#ledger.exemptions.grant('conditionOnRewrittenValue', this.#mayFindOtherVersion(end, expected))) return []
-    return [registerCall(call, `does not find "${text}"`, (value) => value !== text)]
+    return [this.#registerCall(call, `does not find "${text}"`, (value) => value !== text)]
   }
 
   /** Whether a call can have found the expected value under another version. An older one loses once both have arrived. */
@@ -125,18 +142,19 @@ export class AgreedHistory {
     if (first === undefined) return []
     const words = `from ${Math.min(dueMs, first.atMs).toFixed(1)} ms: "${text}" may expire`
     // The expiry can be ordered before the first call that ended after it was due, but not before earlier calls.
-    return [{ words, begin: first.at - 0.5, end: undefined, fits: (value) => value === text, writes: NO_VALUE }]
+    const fits = (value: string): boolean => value === text
+    return [{ key: this.#key, words, begin: first.at - 0.5, end: undefined, fits, writes: NO_VALUE }]
   }
 
   #entriesOf(text: string): readonly Entry[] {
     return this.#entries.get(text) ?? []
   }
-}
 
-function registerCall(call: Call, words: string, fits: RegisterCall['fits'], writes?: string): RegisterCall {
-  const { node, begin, beginMs, end } = call
-  const times = `${beginMs.toFixed(1)} to ${end?.atMs.toFixed(1) ?? '?'} ms`
-  return { words: `${times}, ${node}: ${words}`, begin, end: end?.at, fits, writes }
+  #registerCall(call: Call, words: string, fits: RegisterCall['fits'], writes?: string): RegisterCall {
+    const { node, batch, begin, beginMs, end } = call
+    const times = `${beginMs.toFixed(1)} to ${end?.atMs.toFixed(1) ?? '?'} ms`
+    return { key: this.#key, words: `${times}, ${node}: ${words}`, batch, begin, end: end?.at, fits, writes }
+  }
 }
 
 /** Different values have different texts, and an empty value differs from none. */

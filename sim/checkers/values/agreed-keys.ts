@@ -9,7 +9,7 @@ import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import type { Call } from './agreed-history.ts'
 
-/** The search for an order needs a stack frame for each call. */
+/** Bounds the time that the check adds to the run of a program. */
 const USER_CALLS_MAX = 500
 
 interface KeyCalls {
@@ -32,7 +32,10 @@ export class AgreedKeys {
   }
 
   *entries(): IterableIterator<readonly [key: string, calls: readonly Call[]]> {
-    for (const [key, { calls, hasAgreedCall }] of this.#byKey) if (hasAgreedCall) yield [key, calls]
+    // An unfinished part of a batch may depend on a later call of its key, so it must not bind the other parts.
+    const detached = (call: Call): Call => (call.end === undefined ? { ...call, batch: undefined } : call)
+    for (const [key, { calls, hasAgreedCall, isFollowed }] of this.#byKey)
+      if (hasAgreedCall) yield [key, isFollowed ? calls : calls.map(detached)]
   }
 
   callsOf(key: string): readonly Call[] {
@@ -66,7 +69,7 @@ export class AgreedKeys {
   #add(key: string, call: Call): KeyCalls {
     const ofKey = this.#byKey.getOrInsertComputed(key, () => ({ calls: [], hasAgreedCall: false, isFollowed: true }))
     const { kind = 'read' } = call.change ?? {}
-    const fitsRegister = ['read', 'put', 'delete'].includes(kind) && ofKey.calls.length < USER_CALLS_MAX
+    const fitsRegister = ['read', 'check', 'put', 'delete'].includes(kind) && ofKey.calls.length < USER_CALLS_MAX
     if (this.#scene.hasUserProgram && !fitsRegister) ofKey.isFollowed = false
     if (ofKey.isFollowed) ofKey.calls.push(call)
     return ofKey

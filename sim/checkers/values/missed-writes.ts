@@ -35,7 +35,7 @@ export class MissedWrites {
     )
     const words = `"${textOf(entry)}" arrives late`
     const fits = (value: string): boolean => texts.includes(value)
-    const late: RegisterCall = { words, begin: 0, end: undefined, fits, writes: textOf(entry) }
+    const late: RegisterCall = { key: entry.key, words, begin: 0, end: undefined, fits, writes: textOf(entry) }
     this.#byKey.getOrInsert(entry.key, new Map()).set(entry, late)
   }
 

@@ -1,0 +1,42 @@
+/**
+ * Part of I32: the keys of an interrupted batch are free again within about two seconds. This is checked in plans whose
+ * only fault is one failure of one node, so of two calls on different nodes at least one has a healthy coordinator.
+ */
+
+import type { Plan } from '../../plan/plan.ts'
+import { faultsOf } from '../../oracle/planned-faults.ts'
+
+const BLOCKED_MS_MAX = 2_500
+
+/** The time for which a node has worked on a call, in true ms. */
+export interface Wait {
+  readonly node: string
+  readonly keys: readonly string[]
+  readonly beginMs: number
+  readonly endMs: number
+}
+
+export class BlockedKeys {
+  readonly #isChecked: boolean
+  readonly #longWaits: Wait[] = []
+
+  constructor(plan: Plan) {
+    const [fault, other] = faultsOf(plan)
+    const failsOneNode = fault?.kind === 'interrupt' && fault.blow !== 'split' && other === undefined
+    this.#isChecked = failsOneNode && plan.memory === undefined && plan.sites === undefined
+  }
+
+  /** Returns a finding if this call and one of another node have waited too long together. */
+  ended(wait: Wait): string | undefined {
+    if (!this.#isChecked || wait.endMs - wait.beginMs <= BLOCKED_MS_MAX) return undefined
+    for (const other of this.#longWaits) {
+      const sinceMs = Math.max(wait.beginMs, other.beginMs)
+      const blockedMs = other.endMs - sinceMs
+      if (other.node === wait.node || blockedMs <= BLOCKED_MS_MAX) continue
+      const calls = [other, wait].map(({ node, keys }) => `${keys.join(', ')} at ${node}`).join(' and on ')
+      return `the calls on ${calls} are blocked for ${Math.round(blockedMs)} ms from ${Math.round(sinceMs)} ms on`
+    }
+    this.#longWaits.push(wait)
+    return undefined
+  }
+}
