@@ -62,7 +62,7 @@ export const FLAGS = {
   orders: { type: 'number', default: 8_000, describe: 'sites: values of about 500 bytes in a backlog' },
   parts: { type: 'string', default: 'puts,start', describe: 'log: parts to run' },
   stores: { type: 'string', describe: 'peers: only some of embedded,client,etcd,nats,valkey' },
-  rows: { type: 'string', describe: 'peers: only some of idle,get,put,swap,lock,scan,watch,kill,distant' },
+  rows: { type: 'string', describe: 'peers: only some of idle,get,put,swap,transfer,lock,scan,watch,kill,distant' },
   other: { type: 'string', describe: 'peers: another built checkout of hearsay to measure too' },
   'peers-dir': {
     type: 'string',

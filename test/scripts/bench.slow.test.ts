@@ -69,6 +69,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
   get: ['getSync, bytes', 'get, bytes', 'mirror get, bytes', 'getSync, json', 'get, json'],
   peers: [
     ...['gets, 64 callers', 'majority puts, 64 callers', 'lone compare-and-swap'].flatMap(inBothVariants),
+    ...inBothVariants('two-key transfers, 64 callers'),
     ...['locks, 64 callers', 'scan of 1,000 keys', 'a write reaches 3 watchers'].flatMap(inBothVariants),
     'gap in writes after a kill, client',
     ...['majority put', 'compare-and-swap', 'a write reaches a watcher'].flatMap((what) => [

@@ -56,6 +56,7 @@ export function chosenColumns({ stores, other, peersDir }: BenchOptions, say: Sa
 /** An embedded node shares its process with the application, which therefore cannot outlive it or move to another site. */
 export function hasRow({ store }: Column, { group, isAtFollower }: Pick<Workload, 'group' | 'isAtFollower'>): boolean {
   if (group === 'lock') return STORES[store].hasLocks === true
+  if (group === 'transfer') return STORES[store].hasTransactions === true
   const needsServer = group === 'idle' || group === 'kill' || isAtFollower === true
   return store !== 'embedded' || !needsServer
 }

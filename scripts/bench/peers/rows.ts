@@ -3,10 +3,10 @@
 import type { BenchOptions } from '../options.ts'
 import { gapAfterKill } from './failover.ts'
 import { CALLERS, type Reading, ROUND_TRIP_MS, type Trial } from './trial.ts'
-import { fanOut, gets, locks, lonePut, loneSwap, puts, scan } from './workloads.ts'
+import { fanOut, gets, locks, lonePut, loneSwap, puts, scan, transfers } from './workloads.ts'
 
 /** The names in `--rows`. */
-export const GROUPS = ['idle', 'get', 'put', 'swap', 'lock', 'scan', 'watch', 'kill', 'distant'] as const
+export const GROUPS = ['idle', 'get', 'put', 'swap', 'transfer', 'lock', 'scan', 'watch', 'kill', 'distant'] as const
 export type Group = (typeof GROUPS)[number]
 
 export interface PeerRow {
@@ -36,6 +36,7 @@ export function chosenWorkloads(options: BenchOptions): Workload[] {
     { group: 'get', what: `gets, ${CALLERS} callers`, unit: 'calls/s', run: gets },
     { group: 'put', what: `majority puts, ${CALLERS} callers`, unit: 'calls/s', run: puts },
     { group: 'swap', what: 'lone compare-and-swap', unit: 'ms', run: loneSwap },
+    { group: 'transfer', what: `two-key transfers, ${CALLERS} callers`, unit: 'transfers/s', run: transfers },
     { group: 'lock', what: `locks, ${CALLERS} callers`, unit: 'locks/s', run: locks },
     { group: 'scan', what: `scan of ${keys.toLocaleString('en-US')} keys`, unit: 'ms', run: scan },
     {

@@ -36,6 +36,19 @@ export interface Value {
 /** What a compare-and-swap compares: a version, a revision or the former value. */
 export type Token = object | string | number
 
+export interface Entry {
+  readonly key: string
+  readonly value: Value
+  readonly token: Token
+}
+
+export interface Transactions {
+  /** May return a stale entry. */
+  read(key: string): Promise<Entry>
+  /** Writes both values in one step, as durably as `put`. Rejects unless both keys still have these tokens. */
+  swapBoth(one: Entry, other: Entry): Promise<unknown>
+}
+
 export interface Connection extends AsyncDisposable {
   /** May return a stale value. */
   get(key: string): Promise<Value | undefined>
@@ -45,6 +58,7 @@ export interface Connection extends AsyncDisposable {
   putAndPublish?(key: string, value: Value): Promise<unknown>
   /** As durable as `put`. Without a token, it creates the key. Resolves with the next token, or rejects on a mismatch. */
   swap(key: string, value: Value, token: Token | undefined): Promise<Token>
+  readonly transactions?: Transactions
   /** Takes a free lock that expires with its holder, and resolves with its release. Rejects if the lock is held. */
   lock?(name: string): Promise<() => Promise<unknown>>
   /** The prefix ends with a dot. The values may be stale, and in any order. */
@@ -76,6 +90,8 @@ export interface Store {
   readonly requirements?: Requirements
   /** Whether its connections have `lock`. */
   readonly hasLocks?: true
+  /** Whether its connections have `transactions`. */
+  readonly hasTransactions?: true
   /** Runs in the main process. Returns the servers in the order of their members, followed by any sentinels. */
   start(scope: Scope, cluster: Cluster): Promise<Subprocess[]>
   /** Runs in the application's process, and its resources end with that. */

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { inLanes } from '../../support/lanes.ts'
 import { callsPerSecond } from '../rounds.ts'
 import { checkReplicated, checkValue, containsAll, STOCK, stockSerials, valueFor } from './contents.ts'
-import type { Token, Value } from './store.ts'
-import { latency, type Reading, ROUND_TRIP_MS, type Trial, throughput } from './trial.ts'
+import type { Entry, Token, Value } from './store.ts'
+import { CALLERS, latency, type Reading, ROUND_TRIP_MS, type Trial, throughput } from './trial.ts'
 
 const KEYS_PER_WRITER = 4
 const CONNECT_LANES = 20
@@ -59,6 +59,29 @@ export async function loneSwap(trial: Trial): Promise<Reading> {
   })
   await assert.rejects(trial.kv.swap(key, valueFor(-1), firstToken), 'an outdated compare-and-swap succeeded')
   await checkMajorityWrite(trial, key, reading)
+  return reading
+}
+
+/** Each caller has two accounts of its own. It reads both, and moves one unit on condition that neither has changed. */
+export async function transfers(trial: Trial): Promise<Reading> {
+  const { transactions } = trial.kv
+  assert.ok(transactions)
+  const accountsOf = (caller: number) => [`debit.${caller}`, `credit.${caller}`] as const
+  const read = ([from, to]: readonly [string, string]) => Promise.all([transactions.read(from), transactions.read(to)])
+  const plus = (entry: Entry, amount: number): Entry => ({ ...entry, value: valueFor(entry.value.serial + amount) })
+  const balances = new Map<string, number>()
+  await inLanes(CALLERS, CALLERS, async (caller) => {
+    for (const key of accountsOf(caller)) await trial.kv.swap(key, valueFor(0), undefined)
+  })
+  const [, outdated] = await read(accountsOf(0))
+  const reading = await throughput(trial, async (caller) => {
+    const [from, to] = await read(accountsOf(caller))
+    await transactions.swapBoth(plus(from, -1), plus(to, 1))
+    balances.set(from.key, (balances.get(from.key) ?? 0) - 1).set(to.key, (balances.get(to.key) ?? 0) + 1)
+  })
+  const [current] = await read(accountsOf(0))
+  await assert.rejects(transactions.swapBoth(plus(current, -1), outdated), 'an outdated transfer succeeded')
+  await checkReplicated(trial, balances)
   return reading
 }
 

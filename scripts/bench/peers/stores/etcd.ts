@@ -10,6 +10,7 @@ const GRPC_OPTIONS = { 'grpc.use_local_subchannel_pool': 1, 'grpc.max_receive_me
 
 interface Entry {
   readonly value: Buffer
+  readonly mod_revision: string
 }
 
 interface Read<Result> {
@@ -17,7 +18,8 @@ interface Read<Result> {
 }
 
 interface Transaction {
-  then(write: unknown): { commit(): Promise<{ succeeded: boolean; header: { revision: string } }> }
+  and(key: string, field: 'Mod', relation: '==', revision: Token): Transaction
+  then(...writes: unknown[]): { commit(): Promise<{ succeeded: boolean; header: { revision: string } }> }
 }
 
 interface Watcher {
@@ -27,7 +29,7 @@ interface Watcher {
 
 interface Client {
   readonly maintenance: { status(): Promise<{ leader: string; header: { member_id: string } }> }
-  get(key: string): Read<{ json(): Promise<Value> }>
+  get(key: string): Read<{ json(): Promise<Value>; exec(): Promise<{ kvs: Entry[] }> }>
   getAll(): { prefix(prefix: string): Read<{ exec(): Promise<{ kvs: Entry[] }> }> }
   put(key: string): { value(text: string): { exec(): Promise<unknown> } }
   if(key: string, field: 'Mod', relation: '==', revision: Token): Transaction
@@ -38,6 +40,7 @@ interface Client {
 
 export const etcd: Store = {
   hasLocks: true,
+  hasTransactions: true,
   requirements: {
     program: PROGRAM,
     versionMin: '3.4',
@@ -100,6 +103,21 @@ function connectionOf(client: Client): Connection {
         .commit()
       if (!result.succeeded) throw new Error(`${key} has another revision`)
       return result.header.revision
+    },
+    transactions: {
+      async read(key) {
+        const [entry] = (await client.get(key).serializable(true).exec()).kvs
+        if (entry === undefined) throw new Error(`${key} is missing`)
+        return { key, value: parseValue(entry), token: entry.mod_revision }
+      },
+      async swapBoth(one, other) {
+        const result = await client
+          .if(one.key, 'Mod', '==', one.token)
+          .and(other.key, 'Mod', '==', other.token)
+          .then(writeOf(one.key, one.value), writeOf(other.key, other.value))
+          .commit()
+        if (!result.succeeded) throw new Error(`${one.key} or ${other.key} has another revision`)
+      },
     },
     async lock(name) {
       const lock = await client

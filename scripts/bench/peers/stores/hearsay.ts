@@ -24,12 +24,14 @@ const LOCK_WAIT_MS = 2_000
 
 export const client: Store = {
   hasLocks: true,
+  hasTransactions: true,
   start: (scope, cluster) => Promise.all(cluster.members.map((member) => serve(scope, cluster, member))),
   open: openClient,
 }
 
 export const embedded: Store = {
   hasLocks: true,
+  hasTransactions: true,
   start: (scope, cluster) => Promise.all(cluster.members.slice(1).map((member) => serve(scope, cluster, member))),
   async open(cluster) {
     const [own] = cluster.members
@@ -80,6 +82,18 @@ function connectionOf(kv: Calls<Value> & Elections<Value>, close: () => Promise<
     get: (key) => kv.get(key),
     put: (key, value) => kv.put(key, value, { ack: 2 }),
     swap: (key, value, token) => kv.put(key, value, { agree: true, ifVersion: (token as Version | undefined) ?? null }),
+    transactions: {
+      async read(key) {
+        const entry = await kv.getEntry(key)
+        if (entry === undefined) throw new Error(`${key} is missing`)
+        return { key, value: entry.value, token: entry.version }
+      },
+      swapBoth: (...entries) =>
+        kv.batch(
+          entries.map(({ key, value, token }) => ({ type: 'put', key, value, ifVersion: token as Version })),
+          { agree: true },
+        ),
+    },
     async lock(name) {
       // Earlier versions, which `--other` may name, have no try-lock.
       const lease = await kv.acquire(name, { leaseMs: LOCK_MS, timeout: LOCK_WAIT_MS })
