@@ -4,6 +4,7 @@
  * count. A kind of fault without a label does not compile.
  */
 
+import { isBatchMoment } from '../faults/node/batch-moments.ts'
 import { escapeUnsafe } from '../../src/diagnosis/safe-text.ts'
 import type { FaultStep } from '../faults/family/fault-family.ts'
 import type { Lanes } from '../faults/family/lanes.ts'
@@ -48,7 +49,7 @@ const LABELS: Labels = {
   otherLimit: ({ node }) => `new memory limit at ${node}`,
   twin: ({ node }) => `a second ${node} starts`,
   reusedAddress: ({ node }) => `another cluster takes ${node}'s address`,
-  interrupt: () => 'change of voters is interrupted',
+  interrupt: ({ at }) => `${isBatchMoment(at) ? 'agreed batch' : 'change of voters'} is interrupted`,
 
   forget: ({ node, member }) => `${node} is told to forget ${member}`,
   sync: ({ node, peer }) => `${node} is told to reconcile with ${peer}`,

@@ -5,11 +5,11 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Host } from '../../../src/host/host.ts'
 import { anyOf, between, shuffled } from '../family/draw.ts'
 import type { FaultAt, FaultFamily, FaultStep } from '../family/fault-family.ts'
-import { ANY_NODE, aWhole, NODES_THERE, oneOf, optional } from '../family/fields.ts'
+import { ANY_NODE, aList, anObject, aWhole, NODES_THERE, oneOf, optional } from '../family/fields.ts'
 import { repeat } from '../family/repeat.ts'
 
 export const AGREED_PREFIX = 'agreed/'
-const ONLY_AGREED = 'only the scenario agreed uses it'
+const ONLY_AGREED = 'only the scenarios with agreed calls use it'
 const NAME_EVERY_MS = 400
 const WITHIN_MS = 6_000
 const DRAWN_TTL_MS_MAX = 1_500
@@ -41,24 +41,42 @@ export const voters: FaultFamily<VotersFault> = {
     }),
 }
 
-/** `swap` and `delete` are conditional on the version that their node currently has, and `create` on a missing key. */
-const CALLS = ['read', 'swap', 'put', 'delete', 'create'] as const
+/**
+ * `swap`, `delete` and `check` are conditional on the version that their node currently has, and `create` on a missing
+ * key. `put` and `erase` have no condition.
+ */
+const CHANGES = ['swap', 'put', 'delete', 'create', 'check', 'erase'] as const
+const TTL = optional(aWhole(1, TTL_MS_MAX))
 
-export interface AgreedCallFault extends FaultAt<'agreedCall'> {
-  readonly how: (typeof CALLS)[number]
+type ChangeKind = (typeof CHANGES)[number]
+
+export interface KeyCall<How = ChangeKind> {
+  readonly how: How
   /** The key is `AGREED_PREFIX` followed by this number. */
   readonly key: number
+  readonly ttlMs?: number
+}
+
+export interface AgreedCallFault extends FaultAt<'agreedCall'>, KeyCall<ChangeKind | 'read'> {
   /** Unique within a run. */
   readonly value: number
-  readonly ttlMs?: number
+  /** Further changes, which make the call a batch. A read ignores them. */
+  readonly also?: readonly KeyCall[]
 }
 
 export const agreedCall: FaultFamily<AgreedCallFault> = {
   kind: 'agreedCall',
-  text: 'a program makes an agreed read or write at a node',
+  text: 'a program makes an agreed read, write or batch at a node',
   off: ONLY_AGREED,
   isOrder: true,
-  fields: { node: ANY_NODE, how: oneOf(CALLS), key: NUMBER, value: NUMBER, ttlMs: optional(aWhole(1, TTL_MS_MAX)) },
+  fields: {
+    node: ANY_NODE,
+    how: oneOf(['read', ...CHANGES]),
+    key: NUMBER,
+    value: NUMBER,
+    ttlMs: TTL,
+    also: optional(aList(anObject({ how: oneOf(CHANGES), key: NUMBER, ttlMs: TTL }))),
+  },
   draw: (rng, { names }) => ({
     node: anyOf(rng, names),
     how: anyOf(rng, ['read', 'swap', 'put', 'delete', 'read', 'read', 'swap', 'swap'] as const),
@@ -67,21 +85,34 @@ export const agreedCall: FaultFamily<AgreedCallFault> = {
     ...(rng() < 0.2 ? { ttlMs: Math.ceil(between(rng, 1, DRAWN_TTL_MS_MAX)) } : {}),
     forMs: 0,
   }),
-  words: ({ node, how, key }) => `${node} gets an agreed ${how} of ${AGREED_PREFIX}${key}`,
+  words: (call) =>
+    `${call.node} gets an agreed ${partsOf(call)
+      .map(({ how, key }) => `${how} of ${AGREED_PREFIX}${key}`)
+      .join(', ')}`,
   strike(call, { nodes }) {
     const host = nodes.find(({ name, isServing, isPaused }) => name === call.node && isServing && !isPaused)?.host
     if (call.how === 'read') host?.readAgreed(AGREED_PREFIX + call.key, WITHIN_MS, () => {})
-    else host?.write([changeOf(call, host)], () => {}, { agree: true, withinMs: WITHIN_MS })
+    else
+      host?.write(
+        partsOf(call).map((part) => changeOf(part, call.value, host)),
+        () => {},
+        { agree: true, withinMs: WITHIN_MS },
+      )
     return () => undefined
   },
 }
 
-function changeOf({ how, key: number, value, ttlMs }: AgreedCallFault, host: Host): Change {
+function partsOf(call: AgreedCallFault): readonly KeyCall<string>[] {
+  return [call, ...(call.also ?? [])]
+}
+
+function changeOf({ how, key: number, ttlMs }: KeyCall<string>, value: number, host: Host): Change {
   const key = AGREED_PREFIX + number
   const shown = host.reads.get(key)
   const expectsValue = how !== 'create' && shown?.kind === 'live'
   const expected = expectsValue ? valueVersionOf(shown) : null
-  const ifVersion = how === 'put' ? undefined : expected
-  if (how === 'delete') return { kind: 'delete', key, ifVersion }
+  const ifVersion = how === 'put' || how === 'erase' ? undefined : expected
+  if (how === 'check') return { kind: 'check', key, ifVersion: expected }
+  if (how === 'delete' || how === 'erase') return { kind: 'delete', key, ifVersion }
   return { kind: 'put', key, value: Buffer.from(value.toString(36)), ttlMs, ifVersion }
 }

@@ -6,9 +6,10 @@ import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf, between, shuffled } from '../family/draw.ts'
 import type { FaultAt, FaultFamily, FaultStep, Stage } from '../family/fault-family.ts'
+import { BATCH_MOMENTS, BatchMoments } from './batch-moments.ts'
 import { A_FLAG, A_NODE, A_TIME, NODES_THERE, oneOf, optional } from '../family/fields.ts'
 
-const ONLY_MOVING = 'only the scenarios deploys, moving-elections and moving-agreed use it'
+const ONLY_MOVING = 'only the scenarios deploys, moving-elections, moving-agreed and agreed-batches use it'
 /** An operator forgets a removed node after this time, ms. */
 const FORGET_MS = 4_000
 
@@ -84,26 +85,28 @@ const MOMENTS = ['frozen', 'snapshotQuery', 'snapshot', 'install', 'installed', 
  * `cut` and `stall` affect all peer links of the victim. `split` isolates the sender and receiver from the other nodes.
  */
 const BLOWS = ['crash', 'powerLoss', 'pause', 'cut', 'stall', 'split'] as const
+/** `mute` stalls only what the victim sends, so a coordinator still gets its grants, and writes unnoticed. */
+export const BATCH_BLOWS: readonly InterruptFault['blow'][] = [...BLOWS, 'mute']
 
 export interface InterruptFault extends FaultStep {
   readonly kind: 'interrupt'
-  readonly at: (typeof MOMENTS)[number]
+  readonly at: (typeof MOMENTS | typeof BATCH_MOMENTS)[number]
   readonly victim: 'sender' | 'receiver'
-  readonly blow: (typeof BLOWS)[number]
+  readonly blow: (typeof BLOWS)[number] | 'mute'
   /** The delay from the message to the failure, and the duration of the failure. */
   readonly afterMs: number
   readonly downMs: number
 }
 
-/** A reconfiguration takes milliseconds, so faults at random times almost never interrupt one. */
+/** A reconfiguration or an agreed batch takes milliseconds, so faults at random times almost never interrupt one. */
 export const interrupt: FaultFamily<InterruptFault> = {
   kind: 'interrupt',
-  text: 'a node fails or is cut off just when a certain message of a reconfiguration arrives',
+  text: 'a node fails or is cut off just when a certain message of a reconfiguration or an agreed batch arrives',
   off: ONLY_MOVING,
   fields: {
-    at: oneOf(MOMENTS),
+    at: oneOf([...MOMENTS, ...BATCH_MOMENTS]),
     victim: oneOf(['sender', 'receiver']),
-    blow: oneOf(BLOWS),
+    blow: oneOf(BATCH_BLOWS),
     afterMs: A_TIME,
     downMs: A_TIME,
   },
@@ -136,10 +139,14 @@ export const interrupt: FaultFamily<InterruptFault> = {
         world.schedule(fault.downMs, end)
       })
     }
+    const batchMoments = new BatchMoments()
     const listeners = stage.nodes.map((node) =>
       node.onStep((input) => {
-        if (state !== 'armed' || input.kind !== 'message' || input.message.body.kind !== 'election') return
-        if (momentOf(input.message.body.message) === fault.at) trigger(stage.node(input.from), node)
+        if (state !== 'armed' || input.kind !== 'message') return
+        const { body } = input.message
+        const moments =
+          body.kind === 'election' ? [momentOf(body.message)] : batchMoments.of(body, input.from, node.name)
+        if (moments.includes(fault.at)) trigger(stage.node(input.from), node)
       }),
     )
     return () => {
@@ -167,6 +174,7 @@ function deal(blow: InterruptFault['blow'], victim: SimNode, other: SimNode, { n
   const isNode = (place: string): boolean => nodes.some(({ name }) => name === place)
   const between = (from: string, to: string): boolean =>
     isNode(from) && isNode(to) && side.includes(from) !== side.includes(to)
+  if (blow === 'mute') return network.disturb({ between: (from, to) => from === victim.name && isNode(to), hold: true })
   return network.disturb(blow === 'stall' ? { between, hold: true } : { between, cut: true })
 }
 
