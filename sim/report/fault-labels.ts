@@ -4,11 +4,11 @@
  * count. A kind of fault without a label does not compile.
  */
 
-import { isBatchMoment } from '../faults/node/batch-moments.ts'
 import { escapeUnsafe } from '../../src/diagnosis/safe-text.ts'
 import type { FaultStep } from '../faults/family/fault-family.ts'
 import type { Lanes } from '../faults/family/lanes.ts'
 import type { Fault } from '../faults/index.ts'
+import { isBatchMoment } from '../faults/node/batch-moments.ts'
 
 type Labels = { readonly [Kind in Fault['kind']]: (fault: Fault & { readonly kind: Kind }) => string }
 

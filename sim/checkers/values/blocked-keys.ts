@@ -3,8 +3,8 @@
  * only fault is one failure of one node, so of two calls on different nodes at least one has a healthy coordinator.
  */
 
-import type { Plan } from '../../plan/plan.ts'
 import { faultsOf } from '../../oracle/planned-faults.ts'
+import type { Plan } from '../../plan/plan.ts'
 
 const BLOCKED_MS_MAX = 2_500
 

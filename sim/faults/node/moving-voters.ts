@@ -6,8 +6,8 @@ import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf, between, shuffled } from '../family/draw.ts'
 import type { FaultAt, FaultFamily, FaultStep, Stage } from '../family/fault-family.ts'
-import { BATCH_MOMENTS, BatchMoments } from './batch-moments.ts'
 import { A_FLAG, A_NODE, A_TIME, NODES_THERE, oneOf, optional } from '../family/fields.ts'
+import { BATCH_MOMENTS, BatchMoments } from './batch-moments.ts'
 
 const ONLY_MOVING = 'only the scenarios deploys, moving-elections, moving-agreed and agreed-batches use it'
 /** An operator forgets a removed node after this time, ms. */

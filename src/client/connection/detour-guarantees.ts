@@ -42,7 +42,11 @@ export class DetourGuarantees {
   }
 
   /** Extends the wait of a redirected call until the earlier calls on its keys have been sent or have failed. */
-  inOrder(keys: readonly string[], wait: Promise<unknown>, { signal, timeout = this.#home.timeoutMs }: CallOptions): Promise<void> {
+  inOrder(
+    keys: readonly string[],
+    wait: Promise<unknown>,
+    { signal, timeout = this.#home.timeoutMs }: CallOptions,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       // The wait has the same timeout, and its error says more.
       const late = (): unknown => wait.then(() => reject(timeoutError(timeout, false)), reject)

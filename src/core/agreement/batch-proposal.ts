@@ -141,7 +141,12 @@ export class BatchProposal {
   /** The rule `final`. A read may have ended by the rule `kept`, on an entry that the voters have collected. */
   #isFinal(key: string, attempt: BatchAttempt, now: Now): boolean {
     const { quorumSize } = this.#ports.election
-    const { held, needsRemoval, closed, agreeing } = finalityOf(this.#ports, key, attempt.coveredGrantsOf(key, now), now)
+    const { held, needsRemoval, closed, agreeing } = finalityOf(
+      this.#ports,
+      key,
+      attempt.coveredGrantsOf(key, now),
+      now,
+    )
     const wasRead = held !== undefined && isSameEntry(held, this.#readEntries.get(key))
     return !needsRemoval && (wasRead ? closed.size : agreeing.length) >= quorumSize
   }

@@ -85,12 +85,12 @@ describe('a late renewal of a plain value that has expired', () => {
 
 describe('a voter that forgets an open range to make room', () => {
   it.each([
-    ['a write', RANGE_LENGTH, false],
-    ['reads', 0, true],
-  ])('bounds forgotten writes after a range for %s by %i', (_, expected, isForReads) => {
+    ['writes', RANGE_LENGTH],
+    ['reads', 0],
+  ] as const)('bounds forgotten writes after a range for %s by %i', (use, expected) => {
     const ranges = new GrantedRanges(1)
-    ranges.grant('k', 1, 0, isForReads)
-    ranges.grant('other', 2, RANGE_LENGTH, false)
+    ranges.grant('k', 1, 0, use)
+    ranges.grant('other', 2, RANGE_LENGTH, 'writes')
     expect(ranges.forgottenWritesUntil).toBe(expected)
   })
 })
