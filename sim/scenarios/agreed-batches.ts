@@ -8,7 +8,7 @@ import { anyOf, between } from '../faults/family/draw.ts'
 import type { Cast } from '../faults/family/fault-family.ts'
 import { familyOf } from '../faults/index.ts'
 import { voters } from '../faults/node/agreed-calls.ts'
-import { BATCH_MOMENTS } from '../faults/node/batch-moments.ts'
+import { BATCH_REQUESTS, type BatchMoment } from '../faults/node/batch-moments.ts'
 import { BATCH_BLOWS, type InterruptFault } from '../faults/node/moving-voters.ts'
 import { drawAgreedBatches } from '../plan/batch-workload.ts'
 import type { Step } from '../plan/plan.ts'
@@ -26,6 +26,10 @@ const CALLS_FROM_MS = 2_500
 const FAULTS_FROM_MS = 3_500
 /** How long an interruption waits for its message. */
 const ARMED_MS = 1_000
+/** A repair begins about a second after its batch was interrupted. */
+const REPAIR_ARMED_MS = 2_500
+const OF_BATCH = ['claim', 'grant', 'decision', 'decision', 'decisionConfirmed', 'values', 'valuesConfirmed'] as const
+const OF_REPAIR = ['repair', 'reclaim'] as const
 const TURNS = ['lone', 'calm', 'faults', 'moving', 'clocks', 'memory', 'lostDisk', 'restarts'] as const
 
 type Turn = (typeof TURNS)[number]
@@ -97,27 +101,29 @@ function loneInterruption(rng: Rng): Step {
   return { ...interruption(rng, between(rng, 5_000, 7_000)), blow, downMs: 6_000, forMs: 6_000 + ARMED_MS }
 }
 
-/** Some follow each other by about a second, so that they strike the repair. */
+/** Most strike a coordinator, and some also the voter that repairs its batch. */
 function drawInterruptions(rng: Rng): readonly Step[] {
   const steps: Step[] = []
   for (let atMs = FAULTS_FROM_MS; atMs < LENGTH_MS - 1_000; atMs += between(rng, 900, anyOf(rng, [1_300, 4_000]))) {
     const step = interruption(rng, atMs)
     const voter = step.victim === 'sender' ? 'receiver' : 'sender'
     steps.push(rng() < 0.8 ? step : { ...step, victim: voter })
+    const ofRepair = interruption(rng, atMs, OF_REPAIR)
+    if (rng() < 0.4) steps.push({ ...ofRepair, forMs: REPAIR_ARMED_MS + ofRepair.downMs })
   }
   return steps
 }
 
-/** Strikes the coordinator. */
-function interruption(rng: Rng, atMs: number): InterruptFault {
-  const at = anyOf(rng, BATCH_MOMENTS)
+/** Strikes the node that runs the batch or its repair. */
+function interruption(rng: Rng, atMs: number, moments: readonly BatchMoment[] = OF_BATCH): InterruptFault {
+  const at = anyOf(rng, moments)
   const downMs = Math.round(between(rng, 50, anyOf(rng, [300, 2_000, 4_000])))
   return {
     kind: 'interrupt',
     atMs: Math.round(atMs),
     forMs: ARMED_MS + downMs,
     at,
-    victim: at === 'claim' || at === 'confirm' ? 'sender' : 'receiver',
+    victim: BATCH_REQUESTS.includes(at) ? 'sender' : 'receiver',
     blow: anyOf(rng, [...BATCH_BLOWS, 'mute', 'mute'] as const),
     afterMs: anyOf(rng, [0, 0, 0, 1, 3]),
     downMs,

@@ -4,17 +4,13 @@
  * messages to find out how far such ranges extend. A range of another key is rarely the cause, so that is counted.
  */
 
+import { decodeNotice } from '../../../src/core/agreement/batch-entries.ts'
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { RANGE_UNLOGGED_MAX } from '../../../src/core/agreement/range-voter.ts'
-import {
-  collectableFrom,
-  compareWrites,
-  type Entry,
-  isSameWrite,
-  valueVersionOf,
-} from '../../../src/core/model/entry.ts'
+import { collectableFrom, compareWrites, type Entry, valueVersionOf } from '../../../src/core/model/entry.ts'
+import { isBatchKey } from '../../../src/core/model/history-key.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
-import type { AgreementMessage, Ask } from '../../../src/core/protocol/agreement-message.ts'
+import type { AgreementMessage, Ask, Claim } from '../../../src/core/protocol/agreement-message.ts'
 import type { Effect, Input } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Invariant, Violation } from '../../history/violation.ts'
@@ -30,7 +26,7 @@ interface RequestedRange {
 
 export class WriteBacks {
   readonly #scene: Scene
-  /** Voter and attempt → a range that the voter was asked for and has not finished. */
+  /** Voter, attempt and key → a range that the voter was asked for and has not finished. */
   readonly #unfinished = new Map<string, RequestedRange>()
   /** The ranges that ended unfinished. */
   readonly #interrupted: RequestedRange[] = []
@@ -46,21 +42,21 @@ export class WriteBacks {
   }
 
   sent(from: string, to: string, message: AgreementMessage): void {
-    if (message.kind === 'confirmed') this.#unfinished.delete(`${from} ${message.attempt}`)
-    if (message.kind !== 'ask' || message.begin === undefined) return
+    if (message.kind === 'confirmed') this.#unfinished.delete(idOf(from, message))
+    if ((message.kind !== 'ask' && message.kind !== 'claim') || message.begin === undefined) return
     for (const [id, range] of this.#unfinished) {
       if (range.end > message.begin) continue
       this.#interrupted.push(range)
       this.#unfinished.delete(id)
     }
-    this.#requested(`${to} ${message.attempt}`, message, message.begin)
+    this.#requested(to, message, message.begin)
   }
 
   received(voter: string, message: AgreementMessage): void {
-    const id = `${voter} ${message.attempt}`
-    if (message.kind === 'release') this.#unfinished.delete(id)
+    if (message.kind === 'release') this.#unfinished.delete(idOf(voter, message))
     // If the release has overtaken the request, the range stays open.
-    if (message.kind === 'ask' && message.begin !== undefined) this.#requested(id, message, message.begin)
+    const isRequest = message.kind === 'ask' || message.kind === 'claim'
+    if (isRequest && message.begin !== undefined) this.#requested(voter, message, message.begin)
   }
 
   /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */
@@ -103,12 +99,14 @@ export class WriteBacks {
   }
 
   /** `former`: the earlier entries of the value that is written back, including touches. */
-  check(checker: Invariant, { name, host }: SimNode, entry: Entry, former: readonly Entry[]): void {
+  check(checker: Invariant, { name, host }: SimNode, entry: Entry, former: readonly Entry[], isOfBatch = false): void {
     const { counted, exemptions } = this.#scene.ledger
     const what = `${name} writes "${textOf(entry)}" back to ${entry.key}`
     if (!former.some(({ expiresAt }) => expiresAt === entry.expiresAt))
       throw new Violation(checker, `${what} with another expiry`)
     const known = former.filter((one) => one.renews === undefined && host?.replica.coverage.versionVector.covers(one))
+    // A repair writes the values of a batch again only if it has not received them.
+    if (exemptions.grant('writeBackAfterInterruption', isOfBatch && known.length === 0)) return
     const replacedTime = Math.max(0, ...known.map(({ time }) => time))
     const open = this.#interrupted.filter(({ end }) => end > replacedTime)
     const isAssumed = this.#isAssumedAfter(replacedTime)
@@ -122,11 +120,23 @@ export class WriteBacks {
     return [...this.#scene.ledger.voters].some((voter) => (this.#assumedUpTo.get(voter) ?? 0) > time)
   }
 
-  #requested(id: string, { key, isForReads = false }: Ask, begin: number): void {
+  /** The first claim of a batch has no `begin`. Its ranges are never open, so they excuse nothing. */
+  #requested(voter: string, request: Ask | Claim, begin: number): void {
     const end = begin + RANGE_LENGTH
-    this.#unfinished.set(id, { key, end, isForReads })
+    const isForReads = request.kind === 'ask' && request.isForReads === true
+    for (const key of request.kind === 'ask' ? [request.key] : this.#keysWrittenBy(request))
+      this.#unfinished.set(idOf(voter, { attempt: request.attempt, key }), { key, end, isForReads })
     this.#latestEnd = Math.max(this.#latestEnd, end)
   }
+
+  #keysWrittenBy({ version }: Claim): readonly string[] {
+    const notice = this.#scene.ledger.writeAt(version)
+    return notice?.kind === 'live' ? decodeNotice(notice.value).writes : []
+  }
+}
+
+function idOf(voter: string, { attempt, key }: Pick<Ask, 'attempt' | 'key'>): string {
+  return `${voter} ${attempt} ${key}`
 }
 
 function hasForgottenMember({ host }: SimNode): boolean {
@@ -143,8 +153,12 @@ export function agreedEntriesIn({ host }: SimNode, input: Input, effects: readon
   const messages = bodies.flatMap((body) => (body.kind === 'agreement' ? body.messages : []))
   const isNew = ({ kind, origin, expiresAt }: Entry): boolean =>
     origin === host?.replica.origin && (kind === 'live' || expiresAt === undefined)
+  const confirms = messages.filter((message) => message.kind === 'confirm')
+  // The values of a batch are confirmed by the version of the notice that follows them.
   const isToConfirm = (entry: Entry): boolean =>
-    messages.some((message) => message.kind === 'confirm' && isSameWrite(message.version, entry))
+    confirms.some(
+      ({ key, version }) => key === entry.key && version.origin === entry.origin && version.time >= entry.time,
+    )
   const shown = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
-  return shown.filter((entry) => isNew(entry) && isToConfirm(entry))
+  return shown.filter((entry) => isNew(entry) && !isBatchKey(entry.key) && isToConfirm(entry))
 }

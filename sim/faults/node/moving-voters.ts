@@ -7,7 +7,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf, between, shuffled } from '../family/draw.ts'
 import type { FaultAt, FaultFamily, FaultStep, Stage } from '../family/fault-family.ts'
 import { A_FLAG, A_NODE, A_TIME, NODES_THERE, oneOf, optional } from '../family/fields.ts'
-import { BATCH_MOMENTS, BatchMoments } from './batch-moments.ts'
+import { BATCH_MOMENTS, type BatchMoment, BatchMoments } from './batch-moments.ts'
 
 const ONLY_MOVING = 'only the scenarios deploys, moving-elections, moving-agreed and agreed-batches use it'
 /** An operator forgets a removed node after this time, ms. */
@@ -90,7 +90,7 @@ export const BATCH_BLOWS: readonly InterruptFault['blow'][] = [...BLOWS, 'mute']
 
 export interface InterruptFault extends FaultStep {
   readonly kind: 'interrupt'
-  readonly at: (typeof MOMENTS | typeof BATCH_MOMENTS)[number]
+  readonly at: (typeof MOMENTS)[number] | BatchMoment
   readonly victim: 'sender' | 'receiver'
   readonly blow: (typeof BLOWS)[number] | 'mute'
   /** The delay from the message to the failure, and the duration of the failure. */
