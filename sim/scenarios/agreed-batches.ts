@@ -19,7 +19,9 @@ import { AGREED_FAULTS } from './agreed.ts'
 import { autoVotersCommand, drawMoves } from './moving-voters.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
-const LENGTH_MS = 14_000
+const CALLS_UNTIL_MS = 13_000
+/** Most faults are over, and the voters have recovered, before the final reads. */
+const LENGTH_MS = CALLS_UNTIL_MS + 4_000
 /** The cluster has formed by this time. Nodes that have not met yet would choose separate voters. */
 const FORMED_MS = 1_500
 const CALLS_FROM_MS = 2_500
@@ -41,11 +43,11 @@ export const agreedBatches: StoryFamily = {
     const rng = new World(seed).rng('agreed batches')
     const turn = TURNS[seed % TURNS.length] ?? 'calm'
     const nodes = anyOf(rng, [3, 3, 4, 4, 5])
-    const drawn = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 1, faults: AGREED_FAULTS })
+    const drawn = drawPlan({ seed, nodes, seconds: CALLS_UNTIL_MS / 1_000, opsPerSecond: 1, faults: AGREED_FAULTS })
     const cast = { names: nodeNames(nodes), fsync: drawn.fsync }
     const calls = drawAgreedBatches(rng, cast, {
       fromMs: CALLS_FROM_MS,
-      untilMs: LENGTH_MS,
+      untilMs: CALLS_UNTIL_MS,
       everyMs: turn === 'lone' ? 100 : anyOf(rng, [40, 80, 80, 160]),
       bankMs: 3_000,
       accounts: anyOf(rng, [3, 4, 6]),
@@ -63,7 +65,7 @@ export const agreedBatches: StoryFamily = {
 }
 
 function hardships(rng: Rng, cast: Cast, turn: Turn): readonly Step[] {
-  const someTime = (): number => Math.round(between(rng, FAULTS_FROM_MS, LENGTH_MS - 2_000))
+  const someTime = (): number => Math.round(between(rng, FAULTS_FROM_MS, CALLS_UNTIL_MS - 2_000))
   const fault = (kind: string): Step => ({ kind, atMs: someTime(), ...familyOf(kind).draw(rng, cast) }) as Step
   const smallSkew = (): Step => {
     const offMs = Math.round(between(rng, -3_000, 3_000))
@@ -77,7 +79,7 @@ function hardships(rng: Rng, cast: Cast, turn: Turn): readonly Step[] {
   }
   switch (turn) {
     case 'moving':
-      return drawMoves(rng, cast, FAULTS_FROM_MS, LENGTH_MS)
+      return drawMoves(rng, cast, FAULTS_FROM_MS, CALLS_UNTIL_MS)
     case 'clocks':
       return [smallSkew(), smallSkew(), fault(anyOf(rng, ['skew', 'drift', 'clockJump', 'frozenClock']))]
     case 'memory':
@@ -104,7 +106,11 @@ function loneInterruption(rng: Rng): Step {
 /** Most strike a coordinator, and some also the voter that repairs its batch. */
 function drawInterruptions(rng: Rng): readonly Step[] {
   const steps: Step[] = []
-  for (let atMs = FAULTS_FROM_MS; atMs < LENGTH_MS - 1_000; atMs += between(rng, 900, anyOf(rng, [1_300, 4_000]))) {
+  for (
+    let atMs = FAULTS_FROM_MS;
+    atMs < CALLS_UNTIL_MS - 1_000;
+    atMs += between(rng, 900, anyOf(rng, [1_300, 4_000]))
+  ) {
     const step = interruption(rng, atMs)
     const voter = step.victim === 'sender' ? 'receiver' : 'sender'
     steps.push(rng() < 0.8 ? step : { ...step, victim: voter })

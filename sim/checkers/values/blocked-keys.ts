@@ -1,8 +1,12 @@
 /**
  * Part of I32: the keys of an interrupted batch are free again within about two seconds. This is checked in plans whose
  * only fault is one failure of one node, so of two calls on different nodes at least one has a healthy coordinator.
+ * In every run, the hidden entries of all batches are deleted in the end.
  */
 
+import type { Entry } from '../../../src/core/model/entry.ts'
+import { isBatchKey } from '../../../src/core/model/history-key.ts'
+import { type Scene, serving } from '../../oracle/checker.ts'
 import { faultsOf } from '../../oracle/planned-faults.ts'
 import type { Plan } from '../../plan/plan.ts'
 
@@ -39,4 +43,17 @@ export class BlockedKeys {
     this.#longWaits.push(wait)
     return undefined
   }
+}
+
+/** Describes a notice or decision that a node still has. One from a clock that was far ahead may wait for its time. */
+export function leftoverOfBatches(scene: Scene): string | undefined {
+  const keys = scene.hasUserProgram ? [] : [...scene.ledger.keys].filter(isBatchKey)
+  for (const { node, replica } of serving(scene.nodes)) {
+    const isDue = (entry: Entry | undefined): boolean =>
+      entry?.kind === 'live' && entry.time <= replica.state.clock.last
+    const key = keys.find((one) => isDue(replica.store.held(one)))
+    if (key !== undefined && !scene.mayVotersBeStuck)
+      return `${node.name} still has the entry ${JSON.stringify(key)} of an agreed batch`
+  }
+  return undefined
 }
