@@ -6,7 +6,7 @@
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, isHiddenKey, isShardKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
-import { isRevisionKey } from '../../../src/core/model/history-key.ts'
+import { isBatchKey, isRevisionKey } from '../../../src/core/model/history-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
@@ -221,8 +221,8 @@ export class MemoryBounds extends SceneChecker implements Checker {
     for (const tombstone of tombstones) {
       const key = isHiddenKey(tombstone.key) ? ownerOf(tombstone.key) : tombstone.key
       const isAgreedKey = key.startsWith(AGREED_PREFIX)
-      // I49 checks the dropping of revisions.
-      if (this.#deletedByClients.has(key) || isRevisionKey(tombstone.key)) continue
+      // I49 checks the dropping of revisions, and I32 finds a batch whose entries were deleted too early.
+      if (this.#deletedByClients.has(key) || isRevisionKey(tombstone.key) || isBatchKey(tombstone.key)) continue
       if (isAgreedKey && isCached(prefixes, tombstone)) throw this.broken(`${name} evicts the agreed value ${key}`)
       // Agreed calls and the upkeep of merged values write tombstones of their own. I32 and I30 find a wrong one.
       if (isAgreedKey || isMerged(this.scene, key)) continue

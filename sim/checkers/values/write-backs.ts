@@ -4,13 +4,13 @@
  * messages to find out how far such ranges extend. A range of another key is rarely the cause, so that is counted.
  */
 
-import { decodeNotice } from '../../../src/core/agreement/batch-entries.ts'
+import { decisionKeyOf, decodeNotice } from '../../../src/core/agreement/batch-entries.ts'
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
 import { RANGE_UNLOGGED_MAX } from '../../../src/core/agreement/range-voter.ts'
 import { collectableFrom, compareWrites, type Entry, valueVersionOf } from '../../../src/core/model/entry.ts'
 import { isBatchKey } from '../../../src/core/model/history-key.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
-import type { AgreementMessage, Ask, Claim } from '../../../src/core/protocol/agreement-message.ts'
+import type { AgreementMessage, Ask } from '../../../src/core/protocol/agreement-message.ts'
 import type { Effect, Input } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Invariant, Violation } from '../../history/violation.ts'
@@ -21,6 +21,15 @@ interface RequestedRange {
   readonly key: string
   /** HLC. */
   readonly end: number
+  readonly isForReads: boolean
+}
+
+interface RangeRequest {
+  readonly attempt: number
+  /** The keys whose ranges stay open if the attempt is interrupted. */
+  readonly keys: readonly string[]
+  /** HLC. */
+  readonly begin: number
   readonly isForReads: boolean
 }
 
@@ -43,20 +52,21 @@ export class WriteBacks {
 
   sent(from: string, to: string, message: AgreementMessage): void {
     if (message.kind === 'confirmed') this.#unfinished.delete(idOf(from, message))
-    if ((message.kind !== 'ask' && message.kind !== 'claim') || message.begin === undefined) return
+    const request = this.#rangeRequestOf(message)
+    if (request === undefined) return
     for (const [id, range] of this.#unfinished) {
-      if (range.end > message.begin) continue
+      if (range.end > request.begin) continue
       this.#interrupted.push(range)
       this.#unfinished.delete(id)
     }
-    this.#requested(to, message, message.begin)
+    this.#requested(to, request)
   }
 
   received(voter: string, message: AgreementMessage): void {
     if (message.kind === 'release') this.#unfinished.delete(idOf(voter, message))
     // If the release has overtaken the request, the range stays open.
-    const isRequest = message.kind === 'ask' || message.kind === 'claim'
-    if (isRequest && message.begin !== undefined) this.#requested(voter, message, message.begin)
+    const request = this.#rangeRequestOf(message)
+    if (request !== undefined) this.#requested(voter, request)
   }
 
   /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */
@@ -120,18 +130,23 @@ export class WriteBacks {
     return [...this.#scene.ledger.voters].some((voter) => (this.#assumedUpTo.get(voter) ?? 0) > time)
   }
 
-  /** The first claim of a batch has no `begin`. Its ranges are never open, so they excuse nothing. */
-  #requested(voter: string, request: Ask | Claim, begin: number): void {
-    const end = begin + RANGE_LENGTH
-    const isForReads = request.kind === 'ask' && request.isForReads === true
-    for (const key of request.kind === 'ask' ? [request.key] : this.#keysWrittenBy(request))
-      this.#unfinished.set(idOf(voter, { attempt: request.attempt, key }), { key, end, isForReads })
-    this.#latestEnd = Math.max(this.#latestEnd, end)
+  #rangeRequestOf(message: AgreementMessage): RangeRequest | undefined {
+    if (message.kind === 'ask' && message.begin !== undefined) {
+      const { attempt, key, begin, isForReads = false } = message
+      return { attempt, keys: [key], begin, isForReads }
+    }
+    if (message.kind !== 'claim') return undefined
+    const { attempt, key, version, begin } = message
+    // The first claim of a batch leaves no range of a user's key open, so it excuses no write-back by itself.
+    if (begin === undefined) return { attempt, keys: [decisionKeyOf(key)], begin: version.time, isForReads: false }
+    const notice = this.#scene.ledger.writeAt(version)
+    return { attempt, keys: notice?.kind === 'live' ? decodeNotice(notice.value).writes : [], begin, isForReads: false }
   }
 
-  #keysWrittenBy({ version }: Claim): readonly string[] {
-    const notice = this.#scene.ledger.writeAt(version)
-    return notice?.kind === 'live' ? decodeNotice(notice.value).writes : []
+  #requested(voter: string, { attempt, keys, begin, isForReads }: RangeRequest): void {
+    const end = begin + RANGE_LENGTH
+    for (const key of keys) this.#unfinished.set(idOf(voter, { attempt, key }), { key, end, isForReads })
+    this.#latestEnd = Math.max(this.#latestEnd, end)
   }
 }
 
