@@ -54,6 +54,7 @@ export type {
   ElementMirrorOptions,
   ElementWatchOptions,
   GetOptions,
+  JointUpdater,
   HearsayMirror,
   MergedCollection,
   MergedMap,

@@ -46,10 +46,7 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
       kv.counter('k').add(1, untyped),
       kv.map('k').entries(untyped),
       kv.batch([{ type: 'put', key: 'k', value: 1, ...agree } as never]),
-      kv.batch(
-        ['k', 'l'].map((key) => ({ type: 'del', key })),
-        agree,
-      ),
+      kv.batch([{ type: 'check', key: 'k', ifVersion: null }]),
       kv.update('k', addOne, { ack: 2 } as never),
       kv.update('merged', addOne),
     ]
@@ -114,6 +111,8 @@ it('requires the right to write for all agreed calls, since a read may write too
   const allowed = [kv.get('w/k', agree), kv.update('w/k', addOne)].map(codeOf)
   const refused = [kv.get('r/k', agree), kv.update('r/k', addOne)].map(codeOf)
   expect(await Promise.all([...allowed, ...refused])).toEqual(['ok', 'ok', 'ERR_NOT_ALLOWED', 'ERR_NOT_ALLOWED'])
+  const updateBoth = (other: string): Promise<string> => codeOf(kv.update(['w/k', other], () => [1, undefined]))
+  expect([await updateBoth('w/l'), await updateBoth('r/k')]).toEqual(['ok', 'ERR_NOT_ALLOWED'])
   await expect(kv.get('r/k', agree)).rejects.toThrow('needs the right to write')
   const headers = { authorization: `Bearer ${token}` }
   const answers = await Promise.all(

@@ -13,7 +13,7 @@ import type { ByteStore } from './byte-store.ts'
 import { type Outcome, type Update, UpdateRound } from './update-round.ts'
 
 /** The maximum number of queued updates per key. Further ones fail with `ERR_OVERLOADED`. */
-const UPDATES_MAX = 10_000
+export const UPDATES_MAX = 10_000
 
 export class KeyUpdates {
   readonly #bytes: ByteStore

@@ -82,6 +82,14 @@ export interface PutOptions extends DeleteOptions {
 /** Returns the new value of a key, or `undefined` to write nothing. Gets `undefined` if the key has no value. */
 export type Updater<V = unknown> = (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
 
+/**
+ * Gets the values of several keys, and returns their new values in the same order, or `undefined` to write nothing. A key
+ * whose new value is `undefined` stays as it is.
+ */
+export type JointUpdater<V = unknown> = (
+  values: (V | undefined)[],
+) => readonly (V | undefined)[] | undefined | PromiseLike<readonly (V | undefined)[] | undefined>
+
 /** Options of `update`. `timeout` (default 10,000 ms) covers all attempts. */
 export interface UpdateOptions extends CallOptions {
   /** A new time to live in ms, as in `put`. With `null` the value never expires. If omitted, it keeps its expiry. */

@@ -41,11 +41,15 @@ export type Outcome =
 type Outcomes = ReadonlyMap<Update, Outcome>
 type Write = Pick<Changed, 'bytes' | 'expiry'>
 
-/** The value that the functions of an attempt begin with. */
-interface Base {
+/** What a read has found at a key. */
+export interface Found {
   readonly value: Uint8Array | undefined
   /** `null`: the key has no value. */
   readonly version: Version | null
+}
+
+/** The value that the functions of an attempt begin with. */
+interface Base extends Found {
   /**
    * The updates that were queued before an agreed read confirmed the value. Later ones may have to see a newer write.
    */
@@ -232,14 +236,14 @@ export class UpdateRound {
   async #read(): Promise<Base> {
     const { key, bytes } = this.#ports
     const { entry } = await this.#request('read', (options) => bytes.read(key, true, options))
-    return baseOf(entry, new Set())
+    return { ...foundOf(entry), confirmedFor: new Set() }
   }
 
   async #readAgreed(): Promise<Base> {
     const { key, bytes, waiting } = this.#ports
     const confirmedFor = new Set(waiting.keys())
     const { entry } = await this.#request('voters', (options) => bytes.readAgreed(key, true, options))
-    return baseOf(entry, confirmedFor)
+    return { ...foundOf(entry), confirmedFor }
   }
 
   async #request<T>(kind: 'read' | 'voters', send: (options: CallOptions) => Promise<T>): Promise<T> {
@@ -277,16 +281,20 @@ export class UpdateRound {
   }
 
   get #isLate(): boolean {
-    return this.#leftMs <= Math.min(LAST_REQUEST_MS, this.leader.deadline.timeoutMs / 4)
+    return isTooLateForRequest(this.leader.deadline)
   }
 }
 
-function baseOf(entry: Entry | undefined, confirmedFor: ReadonlySet<Update>): Base {
+export function isTooLateForRequest({ unusedTimeoutMs, timeoutMs }: Deadline): boolean {
+  return unusedTimeoutMs <= Math.min(LAST_REQUEST_MS, timeoutMs / 4)
+}
+
+export function foundOf(entry: Entry | undefined): Found {
   // The result of the function would replace all elements of the value.
   if (entry !== undefined && isOversized(entry)) throw oversizedError(entry.key)
   // The function of an update may take long, and a view would keep a chunk of an embedded store alive.
   const value = entry?.value?.slice()
-  return { value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null, confirmedFor }
+  return { value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null }
 }
 
 /** Whether the error would have hit any update of the key. */

@@ -3,7 +3,7 @@
  * it takes effect. Both are ordinary entries, so logs, the recovery of a seat and a reconfiguration preserve them.
  */
 
-import { decodeJson, encodeJson } from '../history/manifest.ts'
+import { encodeJson } from '../history/manifest.ts'
 import type { Version } from '../model/entry.ts'
 import type { DecidedChange } from '../model/entry-change.ts'
 import { DECISIONS, NOTICES } from '../model/history-key.ts'
@@ -46,9 +46,10 @@ export function encodeNotice({ writes, checks, isApplied }: NoticeContent): Uint
   return encodeJson([writes, checks, isApplied])
 }
 
-export function decodeNotice(bytes: Uint8Array): NoticeContent {
-  const [writes, checks, isApplied] = decodeJson<[string[], string[], boolean]>(bytes)
-  return { writes, checks, isApplied }
+/** Returns `undefined` for bytes that no node writes. */
+export function decodeNotice(bytes: Uint8Array): NoticeContent | undefined {
+  const [writes, checks, isApplied] = listIn(bytes, bytes.length)
+  return isKeyList(writes) && isKeyList(checks) ? { writes, checks, isApplied: isApplied === true } : undefined
 }
 
 /** One line of JSON, followed by the values. */
@@ -68,12 +69,14 @@ export function encodeDecision(decision: Decision): Uint8Array {
   return bytes
 }
 
-/** The values are views of `bytes`. */
-export function decodeDecision(bytes: Uint8Array): Decision {
+/** The values are views of `bytes`. Returns like `decodeNotice`. */
+export function decodeDecision(bytes: Uint8Array): Decision | undefined {
   const lineEnd = bytes.indexOf(LINE_FEED)
-  const [time, origin, heads, by]: DecisionHead = JSON.parse(readKey(bytes, 0, lineEnd))
+  const [time, origin, heads, by] = listIn(bytes, Math.max(0, lineEnd))
+  if (typeof time !== 'number' || typeof origin !== 'string') return undefined
   const notice = { time, origin }
   if (heads === undefined) return { kind: 'abort', notice }
+  if (!Array.isArray(heads) || !heads.every(isChangeHead) || typeof by !== 'string') return undefined
   let at = lineEnd + 1
   const changes = heads.map(([key, valueBytes, expiresAt]): DecidedChange => {
     if (valueBytes === undefined) return { kind: 'delete', key }
@@ -81,6 +84,25 @@ export function decodeDecision(bytes: Uint8Array): Decision {
     return { kind: 'putUntil', key, value: bytes.subarray(at - valueBytes, at), expiresAt: expiresAt || undefined }
   })
   return { kind: 'commit', notice, changes, by: by || undefined }
+}
+
+/** The JSON array in the first `length` bytes, or an empty one. An error here would recur at every start of the node. */
+function listIn(bytes: Uint8Array, length: number): readonly unknown[] {
+  try {
+    const parsed: unknown = JSON.parse(readKey(bytes, 0, length))
+    return Array.isArray(parsed) ? parsed : []
+  } catch (error) {
+    if (error instanceof SyntaxError) return []
+    throw error
+  }
+}
+
+function isKeyList(list: unknown): list is string[] {
+  return Array.isArray(list) && list.every((key) => typeof key === 'string')
+}
+
+function isChangeHead(head: unknown): head is ChangeHead {
+  return Array.isArray(head) && typeof head[0] === 'string' && head.slice(1).every(Number.isSafeInteger)
 }
 
 function headOf(change: DecidedChange): ChangeHead {

@@ -21,6 +21,7 @@ import { type Call, type CallEnd, versionChanged } from './key-calls.ts'
 
 /** A batch leaves its keys to the notices of other nodes for at most this many doublings of the grace period. */
 const YIELD_DOUBLINGS = 2
+const NO_QUORUM_PAUSE_MS = 50
 
 interface Claiming {
   readonly kind: 'claiming'
@@ -103,7 +104,11 @@ export class BatchProposal {
 
   #begin(now: Now): void {
     const ports = this.#ports
-    if (!this.#meetsConditions(now) || !canAttempt(ports, NOTICES, now)) return
+    if (!this.#meetsConditions(now)) return
+    if (!canAttempt(ports, NOTICES, now)) {
+      this.#phase = { kind: 'waiting', untilMs: now.monoMs + NO_QUORUM_PAUSE_MS }
+      return
+    }
     const number = ports.nextAttempt()
     const key = `${NOTICES}${lettersOf(ports.node.run.origin)}${number.toString(36)}`
     const value = encodeNotice({ writes: [...this.#writes.keys()], checks: this.#checks, isApplied: false })

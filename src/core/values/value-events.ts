@@ -2,6 +2,7 @@
 
 import { type Entry, type LiveEntry, REMOVED, tombstone } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
+import { isBatchKey } from '../model/history-key.ts'
 import { type ElementChange, elementEntryOf, type WatchEvent } from '../model/watch-event.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
 import type { Store } from '../store/store.ts'
@@ -41,7 +42,7 @@ export class ValueEvents {
 
   /** The events of all entries that have changed since a cursor. Any marker among them may have hidden or shown elements. */
   readonly sinceCursor = (entries: readonly Entry[]): readonly WatchEvent[] => {
-    if (!this.#values.families.hasEverHeld) return entries
+    if (!this.#values.families.hasEverHeld) return entries.filter(({ key }) => !isBatchKey(key))
     const markers = entries.filter(({ key, expiresAt }) => keys.isMarker(key) && expiresAt !== REMOVED)
     const marked = markers.map(({ key }) => keys.ownerOf(key))
     return [...this.#eventsOf(entries, () => true), ...resetsOf(marked, () => true)]
@@ -50,7 +51,7 @@ export class ValueEvents {
   #eventsOf(entries: readonly Entry[], isWanted: IsWanted): readonly Entry[] {
     const byValue = new Map<string, Entry[]>()
     for (const entry of entries) {
-      if (keys.isRequestKey(entry.key)) continue
+      if (keys.isRequestKey(entry.key) || isBatchKey(entry.key)) continue
       const key = keys.shownKeyOf(entry.key)
       const others = byValue.get(key)
       if (others === undefined) byValue.set(key, [entry])

@@ -17,6 +17,7 @@ import {
   withoutValue,
 } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
+import { isBatchKey } from '../model/history-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { inRange, type KeyRange, prefixRange } from '../model/key-range.ts'
 import { PLACEHOLDER, PRIOR_OF_PLACEHOLDERS } from '../model/oversized-value.ts'
@@ -166,8 +167,10 @@ export class VisibleEntries {
    * at which only the removed markers of a merged value remain.
    */
   walk(range: KeyRange, reverse: boolean, visit: Visit, skip: Skip = () => true): void {
-    if (!this.#values.families.hasEverHeld) {
-      this.#store.walk(range, reverse, visit)
+    const { hasEverHeld, hasHeldBatch } = this.#values.families
+    if (!hasEverHeld) {
+      if (!hasHeldBatch) this.#store.walk(range, reverse, visit)
+      else this.#store.walk(this.#visibleRange(range), reverse, (entry) => isBatchKey(entry.key) || visit(entry))
       return
     }
     const collection = keys.collectionKeyOf(range)

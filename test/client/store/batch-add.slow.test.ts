@@ -83,7 +83,7 @@ describe.each(['embedded', 'client'])('an add in a batch, %s', (kind) => {
   })
 
   it('cannot be agreed', async () => {
-    await expect((await open()).batch([TAKE], { agree: true })).rejects.toThrow('only puts and deletes')
+    await expect((await open()).batch([TAKE], { agree: true })).rejects.toThrow('only puts, deletes and checks')
   })
 
   it.each(['its own', "a neighbour's"])('depends on %s ifVersion', async (whose) => {

@@ -143,9 +143,9 @@ describe('an agreed read after an interrupted write', () => {
     isolate(c, a, b)
     const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
     expect(readAgreed(a, b)).toBe('')
-    const [, , , isForReads] = asks.mock.lastCall ?? []
+    const [, , , use] = asks.mock.lastCall ?? []
     asks.mockRestore()
-    expect(isForReads).toBe(false)
+    expect(use).toBe('writes')
   })
 
   it.each([600_000, undefined])(
@@ -159,9 +159,9 @@ describe('an agreed read after an interrupted write', () => {
       isolate(c, a, b)
       const asks = vi.spyOn(GrantedRanges.prototype, 'grant')
       expect(readAgreed(a, b)).toBe('old')
-      const [, , , isForReads] = asks.mock.lastCall ?? []
+      const [, , , use] = asks.mock.lastCall ?? []
       asks.mockRestore()
-      expect(isForReads).toBe(false)
+      expect(use).toBe('writes')
     },
   )
 })

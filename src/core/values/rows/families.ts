@@ -10,7 +10,7 @@
 import { invariant } from '../../errors.ts'
 import type { Entry } from '../../model/entry.ts'
 import { isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
-import { HISTORY } from '../../model/history-key.ts'
+import { BATCHES, HISTORY } from '../../model/history-key.ts'
 import { compareRows } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { RowObserver, RowState } from '../../store/row-observer.ts'
@@ -38,6 +38,7 @@ const REQUEST = 'x'.charCodeAt(0)
 const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
 const NO_NAME = new Uint8Array(0)
 const HISTORY_PREFIX = keyBytesOf(HISTORY)
+const BATCHES_PREFIX = keyBytesOf(BATCHES)
 
 export interface IndexedFamily {
   readonly key: string
@@ -76,6 +77,8 @@ export class Families implements RowObserver {
   /** Whether the store has ever contained a hidden key, and whether a client's key has ever started with U+10FFFF. */
   hasEverHeld = false
   hasLastKeys = false
+  /** The hidden entries of agreed batches do not count for `hasEverHeld`, which would slow down plain calls for good. */
+  hasHeldBatch = false
   /** Cleared when the first indexes are created. Until then, only the changes that the rule `owed` needs are reported. */
   isReplaying = true
   readonly #store: Store
@@ -223,7 +226,8 @@ export class Families implements RowObserver {
       if (this.#table.size > 0) this.#plainChanged(row, is)
       return
     }
-    this.hasEverHeld = true
+    if (!isListed && this.#records.keyStartsWith(row, BATCHES_PREFIX)) this.hasHeldBatch = true
+    else this.hasEverHeld = true
     // The entries of the history belong to no value.
     if (!isListed && this.#records.keyStartsWith(row, HISTORY_PREFIX)) {
       this.livingRows += Number(is === 'living') - Number(was === 'living')

@@ -1,0 +1,103 @@
+/** Bugs in agreed batches: one for each of their rules in `src/core/agreement/README.md`. */
+
+import type { Mutant } from './mutant.ts'
+
+const BATCHES = { checker: 'I32', scenario: 'agreed-batches' } as const
+const COMPLETION = 'src/core/agreement/batch-completion.ts'
+const PROPOSAL = 'src/core/agreement/batch-proposal.ts'
+const NOTICES = 'src/core/agreement/notices.ts'
+const VOTER = 'src/core/agreement/range-voter.ts'
+
+export const BATCH_BUGS: readonly Mutant[] = [
+  {
+    ...BATCHES,
+    id: 'claim-before-disk',
+    rule: 'announced',
+    text: 'A voter grants a claim before the notice is on its disk.',
+    file: VOTER,
+    find: 'notice === undefined || durable.covers(notice)',
+    replace: 'true',
+  },
+  {
+    ...BATCHES,
+    id: 'notice-blocks-no-range',
+    rule: 'blocked',
+    text: 'A voter grants a range on a key of an unfinished batch.',
+    file: VOTER,
+    find: 'notices.blockerOfRange(key, begin, horizon)',
+    replace: 'undefined',
+  },
+  {
+    ...BATCHES,
+    id: 'notice-blocks-no-read',
+    rule: 'blocked',
+    text: 'A voter answers a read of a key that an unfinished batch writes.',
+    file: NOTICES,
+    find: 'time <= horizon && writes.includes(key)',
+    replace: 'false',
+  },
+  {
+    ...BATCHES,
+    id: 'checked-key-not-blocked',
+    rule: 'checked',
+    text: 'A key that an unfinished batch has checked can be changed.',
+    file: NOTICES,
+    find: 'notice !== own &&',
+    replace: 'notice !== own && notice.writes.includes(key) &&',
+  },
+  {
+    ...BATCHES,
+    id: 'claimed-range-stays-open',
+    rule: 'closed',
+    text: 'After an aborted batch, a read writes its keys back.',
+    file: VOTER,
+    find: "this.#grant(key, request, 'batch', now)",
+    replace: "this.#grant(key, request, 'writes', now)",
+  },
+  {
+    ...BATCHES,
+    id: 'check-not-final',
+    rule: 'final',
+    text: 'A batch relies on a checked entry that a late write can still replace.',
+    file: PROPOSAL,
+    find: '!this.#isFinal(key, attempt, now)',
+    replace: 'false',
+  },
+  {
+    ...BATCHES,
+    id: 'values-before-decision',
+    rule: 'decided',
+    text: 'A coordinator writes the values before the voters have confirmed its commit.',
+    file: COMPLETION,
+    find: 'const verdict = attempt.verdict(now);',
+    replace: "const verdict = phase.kind === 'deciding' ? 'yes' : attempt.verdict(now);",
+  },
+  {
+    ...BATCHES,
+    id: 'repair-aborts-commit',
+    rule: 'repair',
+    text: 'A repair aborts a batch although it is committed.',
+    file: COMPLETION,
+    find: ', ifVersion: null }',
+    replace: ' }',
+  },
+  {
+    ...BATCHES,
+    id: 'batch-written-again',
+    rule: 'once',
+    text: 'A repair writes the values of a batch that the voters have already.',
+    file: COMPLETION,
+    find: 'this.#notice?.isApplied === false',
+    replace: 'this.#notice !== undefined',
+    also: [{ file: COMPLETION, find: 'outcome === undefined && !notice.isApplied', replace: 'outcome === undefined' }],
+  },
+  {
+    ...BATCHES,
+    id: 'notice-deleted-unconfirmed',
+    rule: 'keep',
+    text: 'A coordinator deletes its notice and answers before the voters have the values.',
+    file: COMPLETION,
+    find: 'const verdict = attempt.verdict(now);',
+    replace: "const verdict = phase.kind === 'confirming' ? 'yes' : attempt.verdict(now);",
+  },
+]

@@ -1,0 +1,60 @@
+/** An agreed batch is whole or absent, whenever its coordinator is cut off. */
+
+import { describe, expect, it } from 'vitest'
+import { run } from '../election/run-nodes.ts'
+import { linkAll, runHeartbeats } from '../replica-bench.ts'
+import { put, pairAt, OLD, NEW, versionAt, setUp, CLAIMED, DECIDED, COMMITTED, WRITTEN, STORED, ANSWERED, interrupt, finish, agreedPair, rejoin, livingEntriesAt, restart } from './batch-bench.ts'
+
+describe.each([
+  ['claimed its keys', CLAIMED, OLD],
+  ['written a decision that nobody has', DECIDED, OLD],
+  ['sent its decision', COMMITTED, NEW],
+  ['written values that nobody has', WRITTEN, NEW],
+  ['sent its values', STORED, NEW],
+  ['answered', ANSWERED, NEW],
+])('a batch whose coordinator is cut off after it has %s', (_, hops, expected) => {
+  it('frees its keys within two seconds, and is whole or absent for good', () => {
+    const nodes = setUp()
+    const [a, b, c, d] = nodes
+    interrupt(hops, nodes)
+    expect(agreedPair(a, b, c)).toBe(expected)
+    rejoin(6_000, nodes)
+    expect(nodes.map(pairAt)).toEqual([expected, expected, expected, expected])
+    expect(nodes.flatMap(livingEntriesAt)).toEqual([])
+    const hasShownIt = d.shown.some(({ key }) => key === 'y')
+    expect(hasShownIt).toBe(expected === NEW)
+  })
+
+  it('cannot be torn by a write of one key', () => {
+    const nodes = setUp()
+    const [a, b, c] = nodes
+    const ifVersion = versionAt(a, 'x')
+    interrupt(hops, nodes)
+    const result = finish(a.agree('x', put('x', 'rival', { ifVersion })), [a, b, c])
+    linkAll(...nodes)
+    run(3_000, ...nodes)
+    expect(`${result}: ${pairAt(a)}`).toBe(expected === NEW ? `ERR_VERSION_CHANGED: ${NEW}` : 'rival: rival undefined')
+  })
+
+  it('is settled by voters that have all restarted', () => {
+    const nodes = setUp()
+    interrupt(hops, nodes)
+    const voters = restart(...nodes.slice(0, 3))
+    expect(agreedPair(...voters)).toBe(expected)
+    expect(voters.flatMap(livingEntriesAt)).toEqual([])
+  })
+
+  it('stays whole or absent if the coordinator is forgotten, and returns after the garbage is collected', () => {
+    const nodes = setUp()
+    const [a, b, c] = nodes
+    interrupt(hops, nodes)
+    agreedPair(a, b, c)
+    runHeartbeats(10, a, b, c)
+    a.command({ kind: 'forget', name: 'd' })
+    runHeartbeats(10, a, b, c)
+    rejoin(24_000, nodes)
+    expect(nodes.map(pairAt)).toEqual([expected, expected, expected, expected])
+    expect(nodes.flatMap(livingEntriesAt)).toEqual([])
+  })
+})
+
