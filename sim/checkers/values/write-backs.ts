@@ -131,7 +131,7 @@ export class WriteBacks {
 
   #keysWrittenBy({ version }: Claim): readonly string[] {
     const notice = this.#scene.ledger.writeAt(version)
-    return notice?.kind === 'live' ? decodeNotice(notice.value).writes : []
+    return notice?.kind === 'live' ? (decodeNotice(notice.value)?.writes ?? []) : []
   }
 }
 

@@ -24,7 +24,7 @@ export const BATCH_BUGS: readonly Mutant[] = [
     rule: 'blocked',
     text: 'A voter grants a range on a key of an unfinished batch.',
     file: VOTER,
-    find: 'notices.blockerOfRange(key, begin, horizon)',
+    find: 'notices.blockerOfRange(key, begin)',
     replace: 'undefined',
   },
   {
@@ -33,7 +33,7 @@ export const BATCH_BUGS: readonly Mutant[] = [
     rule: 'blocked',
     text: 'A voter answers a read of a key that an unfinished batch writes.',
     file: NOTICES,
-    find: 'time <= horizon && writes.includes(key)',
+    find: 'announcedAt <= horizon && writes.includes(key)',
     replace: 'false',
   },
   {
@@ -42,8 +42,8 @@ export const BATCH_BUGS: readonly Mutant[] = [
     rule: 'checked',
     text: 'A key that an unfinished batch has checked can be changed.',
     file: NOTICES,
-    find: 'notice !== own &&',
-    replace: 'notice !== own && notice.writes.includes(key) &&',
+    find: 'notice.announcedAt <= begin',
+    replace: 'notice.announcedAt <= begin && notice.writes.includes(key)',
   },
   {
     ...BATCHES,
@@ -85,11 +85,10 @@ export const BATCH_BUGS: readonly Mutant[] = [
     ...BATCHES,
     id: 'batch-written-again',
     rule: 'once',
-    text: 'A repair writes the values of a batch that the voters have already.',
+    text: 'A repair writes the values of a batch again, although no late write can replace them.',
     file: COMPLETION,
-    find: 'this.#notice?.isApplied === false',
-    replace: 'this.#notice !== undefined',
-    also: [{ file: COMPLETION, find: 'outcome === undefined && !notice.isApplied', replace: 'outcome === undefined' }],
+    find: 'this.#first.writes.filter(isOpen)',
+    replace: 'this.#first.writes',
   },
   {
     ...BATCHES,

@@ -288,8 +288,8 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     countedBy: 'I32 versions',
     text: 'A voter reports an interrupted range for all keys, in a cluster with a clock that is only slightly wrong.',
     file: 'src/core/agreement/granted-ranges.ts',
-    find: 'return range.isFinished ? range.openUntil :',
-    replace: 'return range.isFinished ? ([...this.#latest.values()].find((one) => !one.isFinished)?.end ?? 0) :',
+    find: 'Math.max(range.openUntil, range.end) : range.openUntil',
+    replace: 'Math.max(range.openUntil, range.end) : ([...this.#latest.values()].find((one) => !one.isFinished)?.end ?? 0)',
   },
   {
     id: 'delay-hidden-beside-wrong-clock',

@@ -11,7 +11,7 @@ export const HISTORY_BUGS: readonly Mutant[] = [
     rule: 'together',
     text: 'Agreed writes bypass the history.',
     file: 'src/core/agreement/key-calls.ts',
-    find: 'end, now, true, call)',
+    find: 'end, now, true, recorded)',
     replace: 'end, now, true)',
   },
   {

@@ -5,6 +5,7 @@
  */
 
 import { invariant, type Refusal } from '../errors.ts'
+import type { AcceptedWrite } from '../history/recorder.ts'
 import type { Version } from '../model/entry.ts'
 import type { DecidedChange } from '../model/entry-change.ts'
 import type { Change } from '../model/write-request.ts'
@@ -13,8 +14,8 @@ import type { BatchPorts } from './agreement-ports.ts'
 import { BatchAttempt, canAttempt, mayWrite } from './batch-attempt.ts'
 import { type Commit, decisionKeyOf, decodeDecision, encodeDecision, encodeNotice } from './batch-entries.ts'
 import { RANGE_MS } from './granted-ranges.ts'
-import { PAUSE_MS_MAX } from './grants.ts'
-import type { Call, CallEnd } from './key-calls.ts'
+import { finalityOf, PAUSE_MS_MAX } from './grants.ts'
+import { type Call, type CallEnd, writeBackOf } from './key-calls.ts'
 import { keysOf, type Notice } from './notices.ts'
 
 /** How long a repair waits for the voters to agree on the decision, before it checks whether it is still needed. */
@@ -103,10 +104,9 @@ export class BatchCompletion {
     if (verdict === 'pending') return
     if (verdict === 'no') this.#retry(attempt, now)
     else if (phase.kind === 'confirming') this.#succeed(phase.version, attempt, now)
-    else {
-      if (phase.kind === 'deciding') this.#outcome = phase.commit
-      this.#apply(attempt, now)
-    }
+    else if (phase.kind === 'deciding') this.#applyOwn(phase.commit, attempt, now)
+    else if (this.#notice?.isApplied === true) this.#adopt(attempt, now)
+    else this.#apply(attempt, now)
   }
 
   /** Ends the call. The batch goes on without it. */
@@ -153,32 +153,47 @@ export class BatchCompletion {
     this.#phase = { kind: 'claiming', attempt: new BatchAttempt(ports, claim, [key, ...writes], this.#failures, now) }
   }
 
-  /** Writes the values unless some node has, and asks the voters to confirm them. */
+  #applyOwn(commit: Commit, attempt: BatchAttempt, now: Now): void {
+    this.#outcome = commit
+    if (commit.changes.length === 0) this.#succeed(this.#noVersion, attempt, now)
+    else this.#apply(attempt, now)
+  }
+
+  /** Writes the values, unless another node has been faster. */
   #apply(attempt: BatchAttempt, now: Now): void {
-    if (this.#first.writes.length === 0) {
-      this.#succeed(this.#noVersion, attempt, now)
-      return
-    }
-    if (this.#notice?.isApplied === false) this.#writeValues(attempt.end, now)
+    const commit = this.#outcome
+    const isDue = typeof commit === 'object' && this.#notice?.isApplied === false
+    const recorded = isDue && { changes: commit.changes.map(askedChangeOf), options: { agree: true, by: commit.by } }
+    if (recorded && this.#write(commit.changes, attempt, now, recorded)) this.#confirm(attempt, now)
+    else this.#retry(attempt, now)
+  }
+
+  /** The rule `adopted`: has the values of an earlier attempt confirmed, and overrides the ranges that may have missed them. */
+  #adopt(attempt: BatchAttempt, now: Now): void {
+    const { election, visible } = this.#ports
+    const isOpen = (key: string): boolean =>
+      finalityOf(this.#ports, key, attempt.coveredGrantsOf(key, now), now).closed.size < election.quorumSize
+    const open = this.#first.writes.filter(isOpen)
+    if (open.length > 0 && attempt.awaitFurtherGrants(now)) return
+    const changes = open.map((key) => writeBackOf(key, visible.plain(key, () => now)))
+    if (open.length === 0 || this.#write(changes, attempt, now)) this.#confirm(attempt, now)
+    else this.#retry(attempt, now)
+  }
+
+  /** Writes the changes and a new version of the notice. Returns false if the range has ended, or this node cannot write. */
+  #write(changes: readonly DecidedChange[], { end }: BatchAttempt, now: Now, recorded?: AcceptedWrite): boolean {
+    const { key, writes, announcedAt } = this.#first
+    const applied = { kind: 'putUntil', key, value: encodeNotice({ writes, checks: [], announcedAt }) } as const
+    return mayWrite(this.#ports, key, now) && this.#ports.writes.writeBatchWithin([...changes, applied], end, now, recorded)
+  }
+
+  #confirm(attempt: BatchAttempt, now: Now): void {
     const notice = this.#notice
-    if (notice?.isApplied !== true) {
-      this.#retry(attempt, now)
-      return
-    }
+    invariant(notice?.isApplied === true, 'the values of a batch come with a version of its notice')
     const version = { time: notice.time, origin: notice.origin }
     attempt.confirm(notice.writes, version, now)
     attempt.release()
     this.#phase = { kind: 'confirming', attempt, version: this.#versionOfLastChange(notice) ?? version }
-  }
-
-  /** Writes nothing if the range has ended, or if this node cannot write. */
-  #writeValues(end: number, now: Now): void {
-    const commit = this.#outcome
-    const { key, writes } = this.#first
-    if (typeof commit !== 'object' || !mayWrite(this.#ports, key, now)) return
-    const applied = { kind: 'putUntil', key, value: encodeNotice({ writes, checks: [], isApplied: true }) } as const
-    const recorded = { changes: commit.changes.map(askedChangeOf), options: { agree: true, by: commit.by } }
-    this.#ports.writes.writeBatchWithin([...commit.changes, applied], end, now, recorded)
   }
 
   #versionOfLastChange(notice: Notice): Version | undefined {

@@ -15,8 +15,11 @@ export interface NoticeContent {
   readonly writes: readonly string[]
   /** The keys that the batch only checks. */
   readonly checks: readonly string[]
-  /** The rule `once`: this version of the notice was written in one piece with the values. */
-  readonly isApplied: boolean
+  /**
+   * The rule `once`: set in a version of the notice that was written in one piece with the values. It is the time of the
+   * first version.
+   */
+  readonly announcedAt?: number | undefined
 }
 
 export interface Commit {
@@ -42,14 +45,15 @@ export function noticeKeyOf(decisionKey: string): string {
   return NOTICES + decisionKey.slice(DECISIONS.length)
 }
 
-export function encodeNotice({ writes, checks, isApplied }: NoticeContent): Uint8Array {
-  return encodeJson([writes, checks, isApplied])
+export function encodeNotice({ writes, checks, announcedAt }: NoticeContent): Uint8Array {
+  return encodeJson(announcedAt === undefined ? [writes, checks] : [writes, checks, announcedAt])
 }
 
 /** Returns `undefined` for bytes that no node writes. */
 export function decodeNotice(bytes: Uint8Array): NoticeContent | undefined {
-  const [writes, checks, isApplied] = listIn(bytes, bytes.length)
-  return isKeyList(writes) && isKeyList(checks) ? { writes, checks, isApplied: isApplied === true } : undefined
+  const [writes, checks, announcedAt] = listIn(bytes, bytes.length)
+  if (!isKeyList(writes) || !isKeyList(checks)) return undefined
+  return { writes, checks, announcedAt: typeof announcedAt === 'number' ? announcedAt : undefined }
 }
 
 /** One line of JSON, followed by the values. */

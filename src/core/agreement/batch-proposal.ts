@@ -16,10 +16,11 @@ import type { BatchPorts } from './agreement-ports.ts'
 import { BatchAttempt, canAttempt, mayWrite } from './batch-attempt.ts'
 import { BatchCompletion } from './batch-completion.ts'
 import { type Commit, decisionKeyOf, encodeDecision, encodeNotice } from './batch-entries.ts'
+import { RANGE_MS } from './granted-ranges.ts'
 import { finalityOf, graceMsOf, PAUSE_MS_MIN } from './grants.ts'
 import { type Call, type CallEnd, versionChanged } from './key-calls.ts'
 
-/** A batch leaves its keys to the notices of other nodes for at most this many doublings of the grace period. */
+/** A batch first waits for the notices of others for this many doublings of the grace period, and then for ever more. */
 const YIELD_DOUBLINGS = 2
 const NO_QUORUM_PAUSE_MS = 50
 
@@ -47,6 +48,8 @@ export class BatchProposal {
   readonly #readEntries = new Map<string, Entry | undefined>()
   #phase: Phase = { kind: 'waiting', untilMs: 0 }
   #failures = 0
+  /** The next attempt waits for this log record, so that retries do not pile up before a stalled disk. */
+  #awaitedRecord = 0
 
   constructor(call: Call, ports: BatchPorts) {
     this.call = call
@@ -86,10 +89,10 @@ export class BatchProposal {
     const phase = this.#phase
     if (phase.kind === 'claiming') return this.#checkGrants(phase, now)
     const isNext = phase.kind === 'waiting' && now.monoMs >= phase.untilMs && !this.keys.some((key) => busy.has(key))
-    if (!isNext) return undefined
+    if (!isNext || !this.#ports.node.pendingRecords.isPromised(this.#awaitedRecord)) return undefined
     // A claim would be denied. In the end it is still sent, since it makes the voters repair a notice that is abandoned.
     if (this.keys.some((key) => this.#ports.notices.naming(key) !== undefined)) {
-      phase.yieldsUntilMs ??= now.monoMs + graceMsOf(this.#ports, YIELD_DOUBLINGS)
+      phase.yieldsUntilMs ??= now.monoMs + Math.min(graceMsOf(this.#ports, YIELD_DOUBLINGS + this.#failures), RANGE_MS)
       if (now.monoMs < phase.yieldsUntilMs) return undefined
     }
     this.#begin(now)
@@ -111,7 +114,7 @@ export class BatchProposal {
     }
     const number = ports.nextAttempt()
     const key = `${NOTICES}${lettersOf(ports.node.run.origin)}${number.toString(36)}`
-    const value = encodeNotice({ writes: [...this.#writes.keys()], checks: this.#checks, isApplied: false })
+    const value = encodeNotice({ writes: [...this.#writes.keys()], checks: this.#checks })
     const version = ports.writes.writeHidden([{ kind: 'putUntil', key, value }], now)
     const claim = { kind: 'claim', key, attempt: number, version, begin: undefined } as const
     const attempt = new BatchAttempt(ports, claim, [decisionKeyOf(key), ...this.keys], this.#failures, now)
@@ -220,7 +223,9 @@ export class BatchProposal {
     if (phase.kind !== 'claiming') return
     const { noticeKey: key, attempt } = phase
     attempt.release()
-    if (mayWrite(this.#ports, key, now)) this.#ports.writes.writeHidden([{ kind: 'delete', key }], now)
+    if (!mayWrite(this.#ports, key, now)) return
+    this.#ports.writes.writeHidden([{ kind: 'delete', key }], now)
+    this.#awaitedRecord = this.#ports.node.pendingRecords.appended + 1
   }
 
   #visible(key: string, now: Now): Entry | undefined {

@@ -1,14 +1,36 @@
 /** Agreed batches step by step: a race for each rule in `src/core/agreement/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { decisionKeyOf, decodeDecision, decodeNotice } from '../../../src/core/agreement/batch-entries.ts'
-import { type Version } from '../../../src/core/model/entry.ts'
-import { isBatchKey } from '../../../src/core/model/history-key.ts'
+import { decisionKeyOf, decodeDecision, decodeNotice, encodeNotice } from '../../../src/core/agreement/batch-entries.ts'
+import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
+import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
+import type { Version } from '../../../src/core/model/entry.ts'
+import { isBatchKey, NOTICES } from '../../../src/core/model/history-key.ts'
 import { isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
-import { deliverSent, linkAll, ReplicaBench } from '../replica-bench.ts'
+import { deliverSent, linkAll, passTime, type ReplicaBench } from '../replica-bench.ts'
 import { outcome } from './agreed-bench.ts'
-import { put, check, batch, pairAt, OLD, NEW, versionAt, setUp, begin, hop, DECIDED, COMMITTED, WRITTEN, ANSWERED, interrupt, finish, agreedPair, livingEntriesAt, votesOf } from './batch-bench.ts'
+import { put, check, batch, pairAt, OLD, NEW, versionAt, setUp, begin, hop, DECIDED, COMMITTED, WRITTEN, STORED, ANSWERED, interrupt, finish, agreedPair, livingEntriesAt, votesOf } from './batch-bench.ts'
+
+/** The key and the version of the only notice. */
+function noticeAt(node: ReplicaBench): { readonly key: string; readonly version: Version } {
+  const [key = ''] = livingEntriesAt(node).filter((one) => one.startsWith(NOTICES))
+  return { key, version: versionAt(node, key) as Version }
+}
+
+function tell(voter: ReplicaBench, from: ReplicaBench, message: AgreementMessage): void {
+  const { seats } = voter.replica.voting.election
+  voter.receive(from, { kind: 'agreement', clock: 0, seats, messages: [message] })
+  voter.endTurn()
+  voter.sync()
+}
+
+function answersToCompletion(voter: ReplicaBench, notice: ReturnType<typeof noticeAt>, from: ReplicaBench): string[] {
+  voter.link(from)
+  voter.sent = []
+  tell(voter, from, { kind: 'claim', ...notice, attempt: 1, begin: voter.replica.state.clock.now(voter.wallMs) })
+  return votesOf(voter).map(({ kind }) => kind)
+}
 
 describe('an undisturbed batch', () => {
   it('writes its keys in three round trips, and leaves no living entry behind', () => {
@@ -206,20 +228,53 @@ describe('the rules of batches', () => {
     expect(a.read('y')).toBe('edited')
   })
 
-  it('`living`: a node that has missed the end of a batch does not write it again', () => {
+  it('`living`: a voter denies the claim of a node that has missed the end of a batch', () => {
     const nodes = setUp()
     const [a, b, c, d] = nodes
     interrupt(COMMITTED, nodes)
     isolate(c, a, b)
     expect(agreedPair(a, b)).toBe(NEW)
     finish(a.agree('x', put('x', 'later')), [a, b])
-    const [key = ''] = livingEntriesAt(c).filter((one) => decodeNotice(c.replica.store.borrow(one)?.value ?? Buffer.of()))
-    const { time, origin } = versionAt(c, key) as Version
-    const claim = { kind: 'claim', key, attempt: 1, version: { time, origin }, begin: a.replica.state.clock.last + 1 } as const
-    a.link(d)
-    a.receive(d, { kind: 'agreement', clock: 0, seats: a.replica.voting.election.seats, messages: [claim] })
-    a.sync()
-    expect(votesOf(a).map(({ kind }) => kind)).toEqual(['denial'])
+    expect(answersToCompletion(a, noticeAt(c), d)).toEqual(['denial'])
+  })
+
+  it.each([
+    ['denies it while a later batch may have missed it', true, ['denial']],
+    ['grants it otherwise', false, ['grant', 'grant', 'grant']],
+  ])('`rival`: a voter that is asked to complete a batch %s', (_, hasRival, answers) => {
+    const nodes = setUp()
+    const [a, b, c, d] = nodes
+    interrupt(COMMITTED, nodes)
+    const notice = noticeAt(a)
+    if (hasRival) b.writeAll([put(`${NOTICES}rival`, '', { value: encodeNotice({ writes: ['z'], checks: ['x'] }) })])
+    hop(1, a, b, c)
+    passTime(1_100, a)
+    expect(answersToCompletion(a, notice, d)).toEqual(answers)
+  })
+
+  it('`adopted`: a repair overrides a write whose range was granted by a voter that knew nothing of the batch', () => {
+    const nodes = setUp()
+    const [a, b, c, d] = nodes
+    isolate(c, a, b, d)
+    begin(d)
+    hop(STORED, a, b, d)
+    const rangeBegin = d.replica.state.clock.last
+    tell(c, d, { kind: 'ask', key: 'x', attempt: 1, begin: rangeBegin })
+    isolate(d, a, b)
+    isolate(b, a, c)
+    expect(agreedPair(a, c)).toBe(NEW)
+    const ofRepair = a.shown.findLast(({ key, kind }) => key.startsWith(NOTICES) && kind === 'live')
+    expect(ofRepair?.time).toBeGreaterThan(rangeBegin + RANGE_LENGTH)
+    expect(versionAt(a, 'x')?.time).toBe((ofRepair?.time ?? 0) - 1)
+    expect(versionAt(a, 'y')).toEqual(versionAt(d, 'y'))
+  })
+
+  it('writes no further notice while its disk is stalled', () => {
+    const [a, b, c, d] = setUp()
+    begin(d)
+    for (let ms = 0; ms < 4_000; ms += 100) d.advance(100)
+    expect(d.shown.filter(({ key }) => key.startsWith(NOTICES))).toHaveLength(2)
+    expect([a, b, c].map(pairAt)).toEqual([OLD, OLD, OLD])
   })
 
   it('`keep`: the notice stays while the values are unconfirmed, even after the call has failed', () => {
