@@ -20,7 +20,14 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
     const { kv } = await open()
     const plan = await kv.put('plan', 1, agree)
     const register = (key: string) =>
-      kv.batch([{ type: 'check', key: 'plan', ifVersion: plan }, { type: 'del', key: 'old' }, { type: 'put', key, value: 1, ifVersion: null }], agree)
+      kv.batch(
+        [
+          { type: 'check', key: 'plan', ifVersion: plan },
+          { type: 'del', key: 'old' },
+          { type: 'put', key, value: 1, ifVersion: null },
+        ],
+        agree,
+      )
     const written = await register('devices/7')
     expect((await kv.getEntry('devices/7', agree))?.version).toEqual({ time: written.time, origin: written.origin })
     await expect(register('devices/7')).rejects.toMatchObject({
@@ -86,7 +93,11 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
 
   it.each([
     ['changes them', move, [4, 1]],
-    ['throws', ([from]: (number | undefined)[]) => (from === 5 ? undefined : Promise.reject(new Error('no'))), undefined],
+    [
+      'throws',
+      ([from]: (number | undefined)[]) => (from === 5 ? undefined : Promise.reject(new Error('no'))),
+      undefined,
+    ],
     ['declines', ([from]: (number | undefined)[]) => (from === 5 ? [0, 5] : undefined), [0, 5]],
   ])('repeats an update whose function %s for outdated values', async (_, change, expected) => {
     const { kv } = await open()

@@ -289,7 +289,8 @@ export const EXEMPTION_BUGS: readonly Mutant[] = [
     text: 'A voter reports an interrupted range for all keys, in a cluster with a clock that is only slightly wrong.',
     file: 'src/core/agreement/granted-ranges.ts',
     find: 'Math.max(range.openUntil, range.end) : range.openUntil',
-    replace: 'Math.max(range.openUntil, range.end) : ([...this.#latest.values()].find((one) => !one.isFinished)?.end ?? 0)',
+    replace:
+      'Math.max(range.openUntil, range.end) : ([...this.#latest.values()].find((one) => !one.isFinished)?.end ?? 0)',
   },
   {
     id: 'delay-hidden-beside-wrong-clock',

@@ -125,7 +125,9 @@ class JointUpdate {
     const changes = this.#keys.map((key, at): Change => {
       const ifVersion = found[at]?.version
       const value = change?.bytes[at]
-      return value === undefined ? { kind: 'check', key, ifVersion } : { kind: 'put', key, value, ifVersion, ...change?.expiry }
+      return value === undefined
+        ? { kind: 'check', key, ifVersion }
+        : { kind: 'put', key, value, ifVersion, ...change?.expiry }
     })
     const options = { ...this.#bounds(), agree: true }
     try {
@@ -157,6 +159,9 @@ class JointUpdate {
 
   #lateError(): HearsayError {
     const subject = `${this.#keys[0]} and ${this.#keys.length - 1} more`
-    return new HearsayError('ERR_TIMEOUT', `the update of ${subject} took ${this.#deadline.timeoutMs} ms: ${this.#delay}`)
+    return new HearsayError(
+      'ERR_TIMEOUT',
+      `the update of ${subject} took ${this.#deadline.timeoutMs} ms: ${this.#delay}`,
+    )
   }
 }

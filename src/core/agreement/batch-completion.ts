@@ -175,7 +175,12 @@ export class BatchCompletion {
       finalityOf(this.#ports, key, attempt.coveredGrantsOf(key, now), now).closed.size < election.quorumSize
     const open = this.#first.writes.filter(isOpen)
     if (open.length > 0 && attempt.awaitFurtherGrants(now)) return
-    const changes = open.map((key) => writeBackOf(key, visible.plain(key, () => now)))
+    const changes = open.map((key) =>
+      writeBackOf(
+        key,
+        visible.plain(key, () => now),
+      ),
+    )
     if (open.length === 0 || this.#write(changes, attempt, now)) this.#confirm(attempt, now)
     else this.#retry(attempt, now)
   }
@@ -184,7 +189,9 @@ export class BatchCompletion {
   #write(changes: readonly DecidedChange[], { end }: BatchAttempt, now: Now, recorded?: AcceptedWrite): boolean {
     const { key, writes, announcedAt } = this.#first
     const applied = { kind: 'putUntil', key, value: encodeNotice({ writes, checks: [], announcedAt }) } as const
-    return mayWrite(this.#ports, key, now) && this.#ports.writes.writeBatchWithin([...changes, applied], end, now, recorded)
+    return (
+      mayWrite(this.#ports, key, now) && this.#ports.writes.writeBatchWithin([...changes, applied], end, now, recorded)
+    )
   }
 
   #confirm(attempt: BatchAttempt, now: Now): void {

@@ -3,14 +3,35 @@
 import { describe, expect, it } from 'vitest'
 import { decisionKeyOf, decodeDecision, decodeNotice, encodeNotice } from '../../../src/core/agreement/batch-entries.ts'
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
-import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
 import type { Version } from '../../../src/core/model/entry.ts'
 import { isBatchKey, NOTICES } from '../../../src/core/model/history-key.ts'
+import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
 import { isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverSent, linkAll, passTime, type ReplicaBench } from '../replica-bench.ts'
 import { outcome } from './agreed-bench.ts'
-import { put, check, batch, pairAt, OLD, NEW, versionAt, setUp, begin, hop, DECIDED, COMMITTED, WRITTEN, STORED, ANSWERED, interrupt, finish, agreedPair, livingEntriesAt, votesOf } from './batch-bench.ts'
+import {
+  ANSWERED,
+  agreedPair,
+  batch,
+  begin,
+  COMMITTED,
+  check,
+  DECIDED,
+  finish,
+  hop,
+  interrupt,
+  livingEntriesAt,
+  NEW,
+  OLD,
+  pairAt,
+  put,
+  STORED,
+  setUp,
+  versionAt,
+  votesOf,
+  WRITTEN,
+} from './batch-bench.ts'
 
 /** The key and the version of the only notice. */
 function noticeAt(node: ReplicaBench): { readonly key: string; readonly version: Version } {
@@ -200,7 +221,8 @@ describe('the rules of batches', () => {
     const nodes = setUp({ replica: { historyPrefixes: [''] } })
     const [a, b, c, d] = nodes
     interrupt(WRITTEN, nodes, { ttlMs: 60_000 })
-    const recorded = (): number => [a, b, c].reduce((sum, { replica }) => sum + replica.history.counters.revisionsRecorded, 0)
+    const recorded = (): number =>
+      [a, b, c].reduce((sum, { replica }) => sum + replica.history.counters.revisionsRecorded, 0)
     const before = recorded()
     expect(agreedPair(a, b, c)).toBe(NEW)
     expect(a.replica.store.borrow('y')?.expiresAt).toBe(d.replica.store.borrow('y')?.expiresAt)
@@ -338,7 +360,10 @@ describe('the rules of batches', () => {
   })
 })
 
-it.each(['', '{}', '[1,2]\n', '[["x"],[7]]\n', '[1,"a",[[2]],""]\n'])('ignores a hidden entry with the value %j', (text) => {
-  expect(decodeNotice(Buffer.from(text))).toBeUndefined()
-  expect(decodeDecision(Buffer.from(text))).toBeUndefined()
-})
+it.each(['', '{}', '[1,2]\n', '[["x"],[7]]\n', '[1,"a",[[2]],""]\n'])(
+  'ignores a hidden entry with the value %j',
+  (text) => {
+    expect(decodeNotice(Buffer.from(text))).toBeUndefined()
+    expect(decodeDecision(Buffer.from(text))).toBeUndefined()
+  },
+)

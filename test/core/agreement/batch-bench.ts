@@ -114,4 +114,3 @@ export function restart(...former: readonly ReplicaBench[]): ReplicaBench[] {
   run(1_000, ...nodes)
   return nodes
 }
-

@@ -3,7 +3,26 @@
 import { describe, expect, it } from 'vitest'
 import { run } from '../election/run-nodes.ts'
 import { linkAll, runHeartbeats } from '../replica-bench.ts'
-import { put, pairAt, OLD, NEW, versionAt, setUp, CLAIMED, DECIDED, COMMITTED, WRITTEN, STORED, ANSWERED, interrupt, finish, agreedPair, rejoin, livingEntriesAt, restart } from './batch-bench.ts'
+import {
+  ANSWERED,
+  agreedPair,
+  CLAIMED,
+  COMMITTED,
+  DECIDED,
+  finish,
+  interrupt,
+  livingEntriesAt,
+  NEW,
+  OLD,
+  pairAt,
+  put,
+  rejoin,
+  restart,
+  STORED,
+  setUp,
+  versionAt,
+  WRITTEN,
+} from './batch-bench.ts'
 
 describe.each([
   ['claimed its keys', CLAIMED, OLD],
@@ -44,6 +63,21 @@ describe.each([
     expect(voters.flatMap(livingEntriesAt)).toEqual([])
   })
 
+  it('stays whole or absent if the others collect early before the coordinator returns', () => {
+    const nodes = setUp({ replica: { memoryBytesMax: 64 * 2 ** 20, backlogBytesMax: 1, backlogKeepMs: 2_000 } })
+    const [a, b, c] = nodes
+    interrupt(hops, nodes)
+    // The repair comes too late for the rule `spare`.
+    runHeartbeats(6, a, b, c)
+    agreedPair(a, b, c)
+    a.write('garbage')
+    runHeartbeats(15, a, b, c)
+    expect(a.replica.counters.floorsRaisedEarly).toBeGreaterThan(0)
+    rejoin(28_000, nodes)
+    expect(nodes.map(pairAt)).toEqual([expected, expected, expected, expected])
+    expect(nodes.flatMap(livingEntriesAt)).toEqual([])
+  })
+
   it('stays whole or absent if the coordinator is forgotten, and returns after the garbage is collected', () => {
     const nodes = setUp()
     const [a, b, c] = nodes
@@ -57,4 +91,3 @@ describe.each([
     expect(nodes.flatMap(livingEntriesAt)).toEqual([])
   })
 })
-

@@ -1,10 +1,9 @@
-/** Races in which an agreed batch could tear, or undo other writes. Each cuts its coordinator off at several moments. */
+/** Races in which an agreed batch could tear, or undo other writes. */
 
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../../sim/program/cluster.ts'
 import type { Client } from '../../../src/client/client.ts'
 import type { HearsayError } from '../../../src/core/errors.ts'
-import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { holds } from './simulate-setup.ts'
 
 const agree = true
@@ -47,7 +46,10 @@ it('does not land after a successor has taken the lock that it checks, and has r
     for (const from of cluster.nodes) for (const to of cluster.nodes) if (from !== to) hold(from, to)
     await cluster.sleep(200)
     const patient = { agree, timeout: 20_000 }
-    const guarded = [{ type: 'check', key: 'lock', ifVersion }, { type: 'put', key: 'data', value: 'stale' }] as const
+    const guarded = [
+      { type: 'check', key: 'lock', ifVersion },
+      { type: 'put', key: 'data', value: 'stale' },
+    ] as const
     // Only n1 gets the claim. Then it hands the lock over together with n3.
     const batch = outcomeOf(holder.batch(guarded, patient))
     await freeFor(40, 'n4', 'n1')
@@ -76,7 +78,15 @@ describe.each(CUTS_MS)('a batch whose coordinator is cut off after %i ms', (cutM
       const ifVersion = await other.put('plan', 'free')
       await cluster.sleep(12_000)
       const order = (client: Client<string>, key: string): Promise<string> =>
-        outcomeOf(client.batch([{ type: 'check', key: 'plan', ifVersion }, { type: 'put', key, value: 'v' }], { agree }))
+        outcomeOf(
+          client.batch(
+            [
+              { type: 'check', key: 'plan', ifVersion },
+              { type: 'put', key, value: 'v' },
+            ],
+            { agree },
+          ),
+        )
       void order(kv, 'orders/1')
       await muteAfter(cluster, cutMs)
       await cluster.crash('n4')
@@ -91,34 +101,6 @@ describe.each(CUTS_MS)('a batch whose coordinator is cut off after %i ms', (cutM
     }
     await holds({ seed: 2, nodes: 5, seconds: 30, likeLocal: true, workload })
   })
-
-  it('stays whole or absent if the others collect early before the coordinator returns', async () => {
-    const { memoryBytesMax, backlogBytesMax } = REPLICA_DEFAULTS
-    onTestFinished(() => void Object.assign(REPLICA_DEFAULTS, { memoryBytesMax, backlogBytesMax }))
-    Object.assign(REPLICA_DEFAULTS, { memoryBytesMax: 64 * 2 ** 20, backlogBytesMax: 20_000 })
-    const workload = async (cluster: Cluster): Promise<void> => {
-      const [kv, other] = [connectTo(cluster, 'n4'), connectTo(cluster, 'n2')]
-      const ifVersion = await other.put('x', 'old', { agree })
-      await cluster.sleep(8_000)
-      const move = [{ type: 'put', key: 'x', value: 'moved', ifVersion }, { type: 'put', key: 'y', value: 'new', ifVersion: null }] as const
-      void outcomeOf(kv.batch(move, { agree, timeout: 2_000 }))
-      await muteAfter(cluster, cutMs)
-      await cluster.crash('n4')
-      for (let round = 0; round < 10; round++) {
-        await cluster.sleep(10_000)
-        const keys = Array.from({ length: 100 }, (_, at) => `session/${round}/${at}`)
-        await other.batch(keys.map((key) => ({ type: 'put', key, value: 'v', ttl: 1_000 })))
-      }
-      const read = async (): Promise<string> => `${await other.get('x', { agree })} ${await other.get('y', { agree })}`
-      const before = await read()
-      expect(before).toBeOneOf(['old undefined', 'moved new'])
-      await cluster.heal()
-      await cluster.start('n4')
-      await cluster.sleep(30_000)
-      expect(await read()).toBe(before)
-    }
-    await holds({ seed: 2, nodes: 4, seconds: 150, likeLocal: true, workload })
-  })
 })
 
 it('keeps the versions of an answered batch and a later plain write, although its coordinator has crashed', async () => {
@@ -126,7 +108,10 @@ it('keeps the versions of an answered batch and a later plain write, although it
     const [kv, other, shop] = [connectTo(cluster, 'n4'), connectTo(cluster, 'n2'), connectTo(cluster, 'n5')]
     await other.put('warm', 'up', { agree })
     await cluster.sleep(8_000)
-    const batch = kv.batch(['profile', 'lock'].map((key) => ({ type: 'put', key, value: 'batch', ifVersion: null })), { agree })
+    const batch = kv.batch(
+      ['profile', 'lock'].map((key) => ({ type: 'put', key, value: 'batch', ifVersion: null })),
+      { agree },
+    )
     // The values have left n4 once a voter shows them. The delete of the notice has not.
     const isAtVoter = async (node: string): Promise<void> => {
       for await (const event of connectTo(cluster, node).watch('lock')) if (event.type === 'put') return
@@ -154,7 +139,8 @@ it('updates several keys through another node while its own is cut off, and read
     await cluster.converged()
     cluster.partition(['n1', 'n2'], ['n3'])
     await cluster.sleep(15_000)
-    for (const left of [4, 3]) expect(await kv.update(['a', 'b'], ([a = 0, b = 0]) => [a - 1, b + 1])).toEqual([left, 5 - left])
+    for (const left of [4, 3])
+      expect(await kv.update(['a', 'b'], ([a = 0, b = 0]) => [a - 1, b + 1])).toEqual([left, 5 - left])
     expect([await kv.get('a'), await kv.get('b')]).toEqual([3, 2])
   }
   await holds({ seed: 1, seconds: 1, likeLocal: true, workload })
