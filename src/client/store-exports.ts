@@ -55,6 +55,7 @@ export type {
   ElementWatchOptions,
   GetOptions,
   HearsayMirror,
+  JointUpdater,
   MergedCollection,
   MergedMap,
   MergedSet,

@@ -140,7 +140,8 @@ export class WriteBacks {
     // The first claim of a batch leaves no range of a user's key open, so it excuses no write-back by itself.
     if (begin === undefined) return { attempt, keys: [decisionKeyOf(key)], begin: version.time, isForReads: false }
     const notice = this.#scene.ledger.writeAt(version)
-    return { attempt, keys: notice?.kind === 'live' ? decodeNotice(notice.value).writes : [], begin, isForReads: false }
+    const content = notice?.kind === 'live' ? decodeNotice(notice.value) : undefined
+    return { attempt, keys: content?.writes ?? [], begin, isForReads: false }
   }
 
   #requested(voter: string, { attempt, keys, begin, isForReads }: RangeRequest): void {
