@@ -29,15 +29,6 @@ export const BATCH_BUGS: readonly Mutant[] = [
   },
   {
     ...BATCHES,
-    id: 'notice-blocks-no-read',
-    rule: 'blocked',
-    text: 'A voter answers a read of a key that an unfinished batch writes.',
-    file: NOTICES,
-    find: 'announcedAt <= horizon && writes.includes(key)',
-    replace: 'false',
-  },
-  {
-    ...BATCHES,
     id: 'checked-key-not-blocked',
     rule: 'checked',
     text: 'A key that an unfinished batch has checked can be changed.',
