@@ -153,6 +153,7 @@ export class BatchCompletion {
     this.#phase = { kind: 'claiming', attempt: new BatchAttempt(ports, claim, [key, ...writes], this.#failures, now) }
   }
 
+  /** The rule `decided`: the voters have confirmed the commit. */
   #applyOwn(commit: Commit, attempt: BatchAttempt, now: Now): void {
     this.#outcome = commit
     if (commit.changes.length === 0) this.#succeed(this.#noVersion, attempt, now)

@@ -21,8 +21,7 @@ interface Obstacle {
 }
 
 /**
- * What a range is for. `reads`: all calls of its attempt are reads. `batch`: the first range of a key in a batch, which by
- * the rule `closed` is never open.
+ * What a range is for. `reads`: all calls of its attempt are reads. `batch`: the first range of a key in a batch.
  */
 export type RangeUse = 'writes' | 'reads' | 'batch'
 
@@ -121,6 +120,7 @@ export class GrantedRanges {
   openUntil(key: string): number {
     const range = this.#find(key)
     if (range === undefined) return this.#forgottenOpenUntil
+    // The rule `closed`.
     const isOpen = !range.isFinished && range.use !== 'batch'
     return isOpen ? Math.max(range.openUntil, range.end) : range.openUntil
   }

@@ -250,7 +250,7 @@ describe('the rules of batches', () => {
     expect(a.read('y')).toBe('edited')
   })
 
-  it('`living`: a voter denies the claim of a node that has missed the end of a batch', () => {
+  it('`once`: a voter denies the claim of a node that has missed the end of a batch', () => {
     const nodes = setUp()
     const [a, b, c, d] = nodes
     interrupt(COMMITTED, nodes)
