@@ -27,6 +27,8 @@ async function startPair() {
 it.each<[string, (kv: any, ifVersion: unknown) => Promise<unknown>]>([
   ['the claim of a field', (kv) => kv.map('seats').set('1', 'eve', { ifVersion: null })],
   ['the version of a batch of several keys', (kv, ifVersion) => kv.batch([put('a'), put('b')], { ifVersion })],
+  ['an agreed batch of several keys', (kv) => kv.batch([put('a'), put('b')], { agree: true })],
+  ['a check', (kv, ifVersion) => kv.batch([{ type: 'check', key: 'a', ifVersion }], { agree: true })],
   ['an acknowledged removal of a missing field', (kv) => kv.map('seats').delete('2', { ack: 2 })],
   ['an acknowledged deletePrefix that finds no key', (kv) => kv.deletePrefix('none/', { ack: 2 })],
 ])('refuses %s', async (_, call) => {
@@ -42,6 +44,21 @@ it.each<[string, (kv: any, ifVersion: unknown) => Promise<unknown>]>([
 ])('serves %s', async (_, call) => {
   const { old, ifVersion } = await startPair()
   expect(await call(startClient(old.url, { discover: false }), ifVersion)).toBeTruthy()
+})
+
+it('refuses an agreed batch while the old node votes', async () => {
+  const { node } = await startPair()
+  await node.admin.setVoters(['old'])
+  await node.put('a', 1, { agree: true })
+  await expect(node.update(['a', 'b'], () => [1, 2])).rejects.toMatchObject(TOO_OLD)
+})
+
+it('replicates an agreed batch to an old node that does not vote, and shows it nothing else', async () => {
+  const { node, old } = await startPair()
+  await node.admin.setVoters([node.name])
+  await node.update(['a', 'b'], () => [1, 2])
+  expect(await old.get('b', { agree: true })).toBe(2)
+  expect(await Array.fromAsync(old.keys())).toEqual(['a', 'b', 'seats'])
 })
 
 it('refuses a condition that reaches the old node after a failover', async () => {

@@ -16,11 +16,19 @@ it.each([
   [['k', null, null, null, true], { kind: 'delete', isRevert: true }],
   [['k', value, null, [], [7]], { kind: 'put', value, ifVersion: null, madeAt: 7 }],
   [['k', null, null, null, [7]], { kind: 'delete', madeAt: 7 }],
+  [['k', null, null, [], null], { kind: 'check', ifVersion: null }],
   [['k', null, 5, null, '', 0], { kind: 'add', element: '', by: 0, ttlMs: 5 }],
   [['k', value, null, null, 'fa', null], { kind: 'putElement', element: 'fa', value }],
   [['k', null, null, null, 'fa', null], { kind: 'removeElement', element: 'fa' }],
 ])('reads the fields %j as %j', (fields, change) => {
   expect(decodeClientFrame(packFrame([WRITE, 1, [fields], 1, null, null]))).toMatchObject([{ changes: [change] }])
+})
+
+it.each([
+  ['a value', ['k', value, null, [], null]],
+  ['no condition', ['k', null, null, null, null]],
+])('refuses a check with %s', (_, fields) => {
+  expect(() => decodeClientFrame(packFrame([WRITE, 1, [fields], -2, null, null]))).toThrow(/check/)
 })
 
 it.each([

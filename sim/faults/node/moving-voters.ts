@@ -144,7 +144,7 @@ export const interrupt: FaultFamily<InterruptFault> = {
       node.onStep((input) => {
         if (state !== 'armed' || input.kind !== 'message') return
         const { body } = input.message
-        const moments =
+        const moments: readonly (string | undefined)[] =
           body.kind === 'election' ? [momentOf(body.message)] : batchMoments.of(body, input.from, node.name)
         if (moments.includes(fault.at)) trigger(stage.node(input.from), node)
       }),

@@ -96,12 +96,12 @@ export const BATCH_BUGS: readonly Mutant[] = [
   },
   {
     ...BATCHES,
-    id: 'batch-is-own-rival',
+    id: 'future-notice-is-rival',
     rule: 'rival',
-    text: 'The notice of a batch blocks its own repair, so its keys are never freed.',
+    text: 'A notice from a clock that is far ahead blocks the repair of another batch, whose keys are never freed.',
     file: NOTICES,
-    find: 'notice !== own && !notice.isApplied',
-    replace: '!notice.isApplied',
+    find: ' && announcedAt < latestEnd',
+    replace: '',
   },
   {
     ...BATCHES,

@@ -124,6 +124,15 @@ describe('an undisturbed batch', () => {
     expect(a.replica.store.borrow('x')).toMatchObject({ expiresAt, isAgreed: true })
   })
 
+  it('is refused at the memory limit once its tombstones have used up the reserve', () => {
+    const nodes = setUp({ replica: { memoryBytesMax: 2 ** 20 } })
+    const [a] = nodes
+    for (let at = 0; a.refusals.length === 0; at++) a.write(`filler/${at}`, 'v'.repeat(20_000))
+    const ops = Array.from({ length: 900 }, () => batch(a, check('y', null), check('z', null)))
+    expect(outcome(a, ops[0] ?? 0)).toBeUndefined()
+    expect(outcome(a, ops.at(-1) ?? 0)).toBe('ERR_MEMORY_FULL')
+  })
+
   it('refuses a key with a merged value', () => {
     const nodes = setUp()
     const [a] = nodes
@@ -222,7 +231,7 @@ describe('the rules of batches', () => {
     const [a, b, c, d] = nodes
     interrupt(WRITTEN, nodes, { ttlMs: 60_000 })
     const recorded = (): number =>
-      [a, b, c].reduce((sum, { replica }) => sum + replica.history.counters.revisionsRecorded, 0)
+      [a, b, c].reduce((sum, { replica }) => sum + (replica.history.counters.revisionsRecorded ?? 0), 0)
     const before = recorded()
     expect(agreedPair(a, b, c)).toBe(NEW)
     expect(a.replica.store.borrow('y')?.expiresAt).toBe(d.replica.store.borrow('y')?.expiresAt)

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { run } from '../election/run-nodes.ts'
-import { linkAll, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import {
   ANSWERED,
   agreedPair,
@@ -61,6 +61,18 @@ describe.each([
     const voters = restart(...nodes.slice(0, 3))
     expect(agreedPair(...voters)).toBe(expected)
     expect(voters.flatMap(livingEntriesAt)).toEqual([])
+  })
+
+  it('is settled in a cluster that is restored from the backup of a voter', () => {
+    const nodes = setUp()
+    const [a] = nodes
+    interrupt(hops, nodes)
+    const log = [...{ [Symbol.iterator]: () => a.replica.snapshot('backup') }]
+    const restored = ReplicaBench.ready('e', { log, wallMs: a.wallMs + 60_000 })
+    restored.command({ kind: 'nameVoters', nodes: ['e'], isAgain: false })
+    runHeartbeats(5, restored)
+    expect(agreedPair(restored)).toBe(expected)
+    expect(livingEntriesAt(restored)).toEqual([])
   })
 
   it('stays whole or absent if the others collect early before the coordinator returns', () => {
