@@ -48,14 +48,14 @@ it.each<[string, (kv: any, ifVersion: unknown) => Promise<unknown>]>([
 
 it('refuses an agreed batch while the old node votes', async () => {
   const { node } = await startPair()
-  await node.admin.setVoters(['old'])
+  await node.setVoters(['old'])
   await node.put('a', 1, { agree: true })
   await expect(node.update(['a', 'b'], () => [1, 2])).rejects.toMatchObject(TOO_OLD)
 })
 
 it('replicates an agreed batch to an old node that does not vote, and shows it nothing else', async () => {
   const { node, old } = await startPair()
-  await node.admin.setVoters([node.name])
+  await node.setVoters([node.name])
   await node.update(['a', 'b'], () => [1, 2])
   expect(await old.get('b', { agree: true })).toBe(2)
   expect(await Array.fromAsync(old.keys())).toEqual(['a', 'b', 'seats'])

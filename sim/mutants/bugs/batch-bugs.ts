@@ -96,6 +96,7 @@ export const BATCH_BUGS: readonly Mutant[] = [
   },
   {
     ...BATCHES,
+    checker: 'I29',
     id: 'future-notice-is-rival',
     rule: 'rival',
     text: 'A notice from a clock that is far ahead blocks the repair of another batch, whose keys are never freed.',
