@@ -6,12 +6,11 @@
 
 import { invariant, type Refusal } from '../errors.ts'
 import type { AcceptedWrite } from '../history/recorder.ts'
-import type { Version } from '../model/entry.ts'
+import type { Entry, Version } from '../model/entry.ts'
 import type { DecidedChange } from '../model/entry-change.ts'
 import type { Change } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
-import type { BatchPorts } from './agreement-ports.ts'
-import { BatchAttempt, canAttempt, mayWrite } from './batch-attempt.ts'
+import { BatchAttempt, type BatchPorts, canAttempt, mayWrite } from './batch-attempt.ts'
 import { type Commit, decisionKeyOf, decodeDecision, encodeDecision, encodeNotice } from './batch-entries.ts'
 import { RANGE_MS } from './granted-ranges.ts'
 import { finalityOf, PAUSE_MS_MAX } from './grants.ts'
@@ -176,12 +175,8 @@ export class BatchCompletion {
       finalityOf(this.#ports, key, attempt.coveredGrantsOf(key, now), now).closed.size < election.quorumSize
     const open = this.#first.writes.filter(isOpen)
     if (open.length > 0 && attempt.awaitFurtherGrants(now)) return
-    const changes = open.map((key) =>
-      writeBackOf(
-        key,
-        visible.plain(key, () => now),
-      ),
-    )
+    const shownAt = (key: string): Entry | undefined => visible.plain(key, () => now)
+    const changes = open.map((key) => writeBackOf(key, shownAt(key)))
     if (open.length === 0 || this.#write(changes, attempt, now)) this.#confirm(attempt, now)
     else this.#retry(attempt, now)
   }

@@ -300,6 +300,24 @@ describe('the rules of batches', () => {
     expect(versionAt(a, 'y')).toEqual(versionAt(d, 'y'))
   })
 
+  it('`adopted`: a write-back is split if plain writes have made the keys too large for one frame', () => {
+    const nodes = setUp()
+    const [a, b, c, d] = nodes
+    isolate(c, a, b, d)
+    begin(d)
+    hop(STORED, a, b, d)
+    isolate(d, a, b)
+    for (const key of ['x', 'y']) a.writeAll([put(key, '', { value: new Uint8Array(10 * 2 ** 20) })])
+    for (const key of ['x', 'y']) tell(c, d, { kind: 'ask', key, attempt: 1, begin: a.replica.state.clock.last })
+    const plain = versionAt(a, 'y')
+    isolate(b, a, c)
+    finish(a.agree('x'), [a, c])
+    expect(versionAt(a, 'y')).not.toEqual(plain)
+    const pieces = [a, c].flatMap(({ records }) => records.flatMap((one) => (one.kind === 'write' ? [one.entries] : [])))
+    const largeCounts = pieces.map((entries) => entries.filter(({ value }) => (value?.length ?? 0) > 2 ** 20).length)
+    expect(Math.max(...largeCounts)).toBe(1)
+  })
+
   it('writes no further notice while its disk is stalled', () => {
     const [a, b, c, d] = setUp()
     begin(d)
