@@ -67,7 +67,7 @@ function hasOrder(batches: readonly (readonly RegisterCall[])[], values: Readonl
   })
 }
 
-it('agrees with an exhaustive search on random batches', () => {
+it('agrees with an exhaustive search on random batches', async () => {
   const value = fc.constantFrom(undefined, '', 'a', 'b')
   const part = fc.record({ key: fc.constantFrom('x', 'y', 'z'), expected: value, writes: value })
   const batch = fc.record({
@@ -84,5 +84,5 @@ it('agrees with an exhaustive search on random batches', () => {
     )
     expect(isOrdered(batches.flat())).toBe(hasOrder(batches, {}))
   })
-  fc.assert(property, { numRuns: 3_000 })
+  await fc.assert(property, { numRuns: 3_000 })
 })
