@@ -48,9 +48,10 @@ export class BlockedKeys {
 /** Describes a notice or decision that a node still has. One from a clock that was far ahead may wait for its time. */
 export function leftoverOfBatches(scene: Scene): string | undefined {
   const keys = scene.hasUserProgram ? [] : [...scene.ledger.keys].filter(isBatchKey)
-  for (const { node, replica } of serving(scene.nodes)) {
-    const isDue = (entry: Entry | undefined): boolean =>
-      entry?.kind === 'live' && entry.time <= replica.state.clock.last
+  const replicas = [...serving(scene.nodes)]
+  const slowestClock = Math.min(...replicas.map(({ replica }) => replica.state.clock.last))
+  const isDue = (entry: Entry | undefined): boolean => entry?.kind === 'live' && entry.time <= slowestClock
+  for (const { node, replica } of replicas) {
     const key = keys.find((one) => isDue(replica.store.held(one)))
     if (key !== undefined && !scene.mayVotersBeStuck)
       return `${node.name} still has the entry ${JSON.stringify(key)} of an agreed batch`
