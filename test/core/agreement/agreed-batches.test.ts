@@ -313,7 +313,9 @@ describe('the rules of batches', () => {
     isolate(b, a, c)
     finish(a.agree('x'), [a, c])
     expect(versionAt(a, 'y')).not.toEqual(plain)
-    const pieces = [a, c].flatMap(({ records }) => records.flatMap((one) => (one.kind === 'write' ? [one.entries] : [])))
+    const pieces = [a, c].flatMap(({ records }) =>
+      records.flatMap((one) => (one.kind === 'write' ? [one.entries] : [])),
+    )
     const largeCounts = pieces.map((entries) => entries.filter(({ value }) => (value?.length ?? 0) > 2 ** 20).length)
     expect(Math.max(...largeCounts)).toBe(1)
   })
