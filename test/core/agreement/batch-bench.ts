@@ -8,7 +8,7 @@ import type { AgreementMessage } from '../../../src/core/protocol/agreement-mess
 import type { AgreeInput } from '../../../src/core/protocol/step.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
-import { type BenchOptions, deliverSent, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { type BenchOptions, deliverOnce, deliverSent, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { outcome } from './agreed-bench.ts'
 
 export const put = (key: string, text: string, more: Partial<Put> = {}): Put => ({
@@ -77,7 +77,7 @@ export function finish(op: number, nodes: readonly ReplicaBench[], withinMs = 2_
     // Rivals that always acted at the same instant would deny each other forever.
     for (const one of nodes) {
       one.advance(100)
-      for (let round = 0; round < 20 && deliverSent(...nodes); round++) for (const each of nodes) each.sync()
+      for (let round = 0; round < 20 && deliverOnce(...nodes); round++) for (const each of nodes) each.sync()
     }
   }
   return outcome(node, op)

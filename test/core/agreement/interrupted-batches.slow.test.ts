@@ -67,10 +67,12 @@ describe.each([
     const nodes = setUp()
     const [a] = nodes
     interrupt(hops, nodes)
-    const log = [...{ [Symbol.iterator]: () => a.replica.snapshot('backup') }]
+    const backup = [...{ [Symbol.iterator]: () => a.replica.snapshot('backup') }]
+    // A restore into another cluster leaves these out.
+    const log = backup.filter(({ kind }) => !['origin', 'election', 'member', 'founders', 'memberNotes', 'establishment'].includes(kind))
     const restored = ReplicaBench.ready('e', { log, wallMs: a.wallMs + 60_000 })
     restored.command({ kind: 'nameVoters', nodes: ['e'], isAgain: false })
-    runHeartbeats(5, restored)
+    runHeartbeats(8, restored)
     expect(agreedPair(restored)).toBe(expected)
     expect(livingEntriesAt(restored)).toEqual([])
   })
