@@ -77,6 +77,7 @@ export function finish(op: number, nodes: readonly ReplicaBench[], withinMs = 2_
     // Rivals that always acted at the same instant would deny each other forever.
     for (const one of nodes) {
       one.advance(100)
+      one.sync()
       for (let round = 0; round < 20 && deliverOnce(...nodes); round++) for (const each of nodes) each.sync()
     }
   }

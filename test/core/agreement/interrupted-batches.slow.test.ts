@@ -69,7 +69,9 @@ describe.each([
     interrupt(hops, nodes)
     const backup = [...{ [Symbol.iterator]: () => a.replica.snapshot('backup') }]
     // A restore into another cluster leaves these out.
-    const log = backup.filter(({ kind }) => !['origin', 'election', 'member', 'founders', 'memberNotes', 'establishment'].includes(kind))
+    const log = backup.filter(
+      ({ kind }) => !['origin', 'election', 'member', 'founders', 'memberNotes', 'establishment'].includes(kind),
+    )
     const restored = ReplicaBench.ready('e', { log, wallMs: a.wallMs + 60_000 })
     restored.command({ kind: 'nameVoters', nodes: ['e'], isAgain: false })
     runHeartbeats(8, restored)
