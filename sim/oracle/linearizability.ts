@@ -43,7 +43,7 @@ interface Position {
 export function searchOrder(history: readonly RegisterCall[], detoursMax: number): Verdict {
   const steps = stepsOf(history)
   const registers = new Registers()
-  const visited = new Set<string>()
+  const visited = new VisitedStates()
   // A history may have more steps than the call stack has room for.
   const path: Iterator<Position>[] = [[{ open: [], next: 0 }].values()]
   for (let choices = path.at(-1); choices !== undefined; choices = path.at(-1)) {
@@ -56,10 +56,8 @@ export function searchOrder(history: readonly RegisterCall[], detoursMax: number
     const firstEnd = firstEndOf(open)
     const first = open.find(({ end }) => end === firstEnd)
     if (first === undefined || first.end === Number.POSITIVE_INFINITY) return 'ordered'
-    const state = `${next} ${open.map(({ number }) => number)} ${registers.id}`
-    if (visited.has(state)) continue
-    if (visited.size >= steps.length + detoursMax) return 'undecided'
-    visited.add(state)
+    if (!visited.add({ open, next }, registers)) continue
+    if (visited.size > steps.length + detoursMax) return 'undecided'
     path.push(successorsOf({ open, next }, first, registers))
   }
   return 'unordered'
@@ -90,10 +88,10 @@ function firstEndOf(steps: readonly Step[]): number {
 /** While the caller has a position, the registers have its values. `first`: the open step that ended first. */
 function* successorsOf({ open, next }: Position, first: Step, registers: Registers): Generator<Position, void> {
   const possible = connectedTo(first, open).filter((step) => registers.fit(step))
+  // Completed steps are tried first, since most of the others had no effect. They usually took effect just before their ends.
+  const completed = possible.filter(({ end }) => Number.isFinite(end)).sort((one, other) => one.end - other.end)
   // A read that matches the current values can always be ordered first, so no alternative needs to be searched.
-  const read = possible.find(({ calls }) => calls.every(({ writes }) => writes === undefined))
-  // Completed steps are tried first, since most of the others had no effect.
-  const completed = possible.filter(({ end }) => Number.isFinite(end))
+  const read = completed.find(({ calls }) => calls.every(({ writes }) => writes === undefined))
   const doubtful = possible.filter((step) => !Number.isFinite(step.end) && registers.areChangedBy(step))
   for (const step of read === undefined ? [...completed, ...doubtful] : [read]) {
     const undo = registers.apply(step)
@@ -114,6 +112,26 @@ function connectedTo(first: Step, open: readonly Step[]): readonly Step[] {
     }
   }
   return open.filter((step) => connected.has(step))
+}
+
+class VisitedStates {
+  size = 0
+  /** By the rest of their state: the sets of optional steps that were still open. */
+  readonly #optionalSteps = new Map<string, ReadonlySet<Step>[]>()
+
+  /**
+   * Returns false if the search has been here with at least these optional steps left. Otherwise it would try every
+   * subset of the expiries and of the calls with an unknown outcome.
+   */
+  add({ open, next }: Position, registers: Registers): boolean {
+    const completed = open.filter(({ end }) => Number.isFinite(end)).map(({ number }) => number)
+    const optional = new Set(open.filter(({ end }) => !Number.isFinite(end)))
+    const known = this.#optionalSteps.getOrInsert(`${next} ${completed} ${registers.id}`, [])
+    if (known.some((steps) => optional.isSubsetOf(steps))) return false
+    known.push(optional)
+    this.size++
+    return true
+  }
 }
 
 class Registers {

@@ -50,6 +50,14 @@ it('does not try the orders of concurrent calls on different keys', () => {
   expect(searchOrder([...creations, read('never written', [200, 201])], 0)).toBe('unordered')
 })
 
+it('does not try every subset of the expiries of values that were overwritten', () => {
+  const history = Array.from({ length: 40 }, (_, at) => [
+    { ...swap('', `v${at}`, [2 * at, 2 * at + 1]), fits: () => true },
+    swap(`v${at}`, '', [2 * at]),
+  ])
+  expect(searchOrder([...history.flat(), read('never written', [200, 201])], 100)).toBe('unordered')
+})
+
 it('orders more calls than the call stack has frames', () => {
   const swaps = Array.from({ length: 20_000 }, (_, at) => swap(at % 2 ? 'a' : '', at % 2 ? '' : 'a', [at, at + 0.5]))
   expect(searchOrder(swaps, 0)).toBe('ordered')

@@ -11,6 +11,9 @@ import { AgreedHistory, type Call, type ExpiryClock } from './agreed-history.ts'
 /** The calls of keys that batches connect, or of a single key. */
 export type KeyGroup = ReadonlyMap<string, readonly Call[]>
 
+/** Proving that there is no order by true time can take long, and would only confirm that an exemption is needed. */
+const STRICT_DETOURS_MAX = 20_000
+
 interface Search {
   readonly checker: Invariant
   readonly ledger: Ledger
@@ -56,15 +59,16 @@ export function checkOrder(groups: readonly KeyGroup[], search: Search): void {
 }
 
 function verdictOf(group: KeyGroup, { ledger, detoursMax, lateWritesOf }: Search): Verdict {
-  const strict = searchOrder(registerCallsOf(group, ledger, 'trueTime'), detoursMax)
+  const strict = searchOrder(registerCallsOf(group, ledger, 'trueTime'), Math.min(detoursMax, STRICT_DETOURS_MAX))
   if (strict === 'ordered') return strict
   const byFastestClock = registerCallsOf(group, ledger, 'fastestClock')
   const lenient = searchOrder(byFastestClock, detoursMax)
   if (ledger.exemptions.grant('agreedExpiryByFastestClock', lenient === 'ordered')) return lenient
   const lateWrites = [...group.keys()].flatMap(lateWritesOf)
-  const last = lateWrites.length === 0 ? lenient : searchOrder([...byFastestClock, ...lateWrites], detoursMax)
-  ledger.exemptions.grant('forgottenWriteOverPlainWrite', last === 'ordered')
-  return last
+  if (lateWrites.length === 0) return lenient === 'ordered' ? strict : lenient
+  const last = searchOrder([...byFastestClock, ...lateWrites], detoursMax)
+  if (last !== 'ordered') return last
+  return ledger.exemptions.grant('forgottenWriteOverPlainWrite', true) ? last : strict
 }
 
 function registerCallsOf(group: KeyGroup, ledger: Ledger, clock: ExpiryClock): readonly RegisterCall[] {
