@@ -138,8 +138,30 @@ describeTogether('the package', () => {
 
   it('loads by import and by require, from all entries', async () => {
     const exported = {
-      hearsay: ['HearsayError', 'bytes', 'createNode', 'formatVersion', 'json', 'parseVersion', 'readHistory', 'string', 'timeOfVersion', 'withSchema'],
-      'hearsay/client': ['HearsayError', 'bytes', 'connect', 'formatVersion', 'json', 'parseVersion', 'readHistory', 'string', 'timeOfVersion', 'withSchema'],
+      hearsay: [
+        'HearsayError',
+        'bytes',
+        'createNode',
+        'formatVersion',
+        'json',
+        'parseVersion',
+        'readHistory',
+        'string',
+        'timeOfVersion',
+        'withSchema',
+      ],
+      'hearsay/client': [
+        'HearsayError',
+        'bytes',
+        'connect',
+        'formatVersion',
+        'json',
+        'parseVersion',
+        'readHistory',
+        'string',
+        'timeOfVersion',
+        'withSchema',
+      ],
       'hearsay/offline': ['offline'],
       'hearsay/level': ['HearsayLevel'],
       'hearsay/keyv': ['KeyvHearsay'],

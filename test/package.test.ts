@@ -25,7 +25,9 @@ describeTogether('the package', () => {
       const { msgpack } = await import('./dist/browser/msgpack.js')
       try { msgpack.encode(() => {}) } catch (error) { console.log(error instanceof all.HearsayError, ...Object.keys(all)) }`
     const { stdout: out } = await runIn(ROOT, process.execPath, '--input-type=module', '-e', ask, 'hearsay/browser')
-    expect(out).toBe('true HearsayError bytes connect formatVersion json offline parseVersion readHistory string timeOfVersion withSchema\n')
+    expect(out).toBe(
+      'true HearsayError bytes connect formatVersion json offline parseVersion readHistory string timeOfVersion withSchema\n',
+    )
   })
 
   it.each([

@@ -1,5 +1,6 @@
 /** The types of the cluster that a user's program receives. `program.ts` implements them. */
 
+import type { TemporalDuration } from '../../src/client/calls/durations.ts'
 import type { Client, ConnectOptions } from '../../src/client/client.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import type { SleepOptions, TestCluster } from '../../src/local/test-cluster.ts'
@@ -25,7 +26,7 @@ export interface Cluster extends Pick<TestCluster, 'stop' | 'converged'> {
    */
   connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
   /** Resolves after `ms` simulated milliseconds. Unlike a timer, it also ends in a process that has crashed or is paused. */
-  sleep(ms: number, options?: SleepOptions): Promise<void>
+  sleep(ms: number | TemporalDuration, options?: SleepOptions): Promise<void>
   /** The true time, Unix ms. Inside the workload, `Date.now` returns the same. */
   now(): number
   /** Returns random numbers 0 ≤ x < 1 that depend only on the seed, however often a library calls `Math.random`. */

@@ -29,6 +29,7 @@ export class ProgramTime {
   /** True while the real event loop runs, between two turns of the simulation. */
   #isBetweenTurns = false
   #wasWokenByReal = false
+  #hasRealTimer = false
   #latestSetMs = 0
   #readings = { atMs: 0, count: 0 }
 
@@ -93,6 +94,8 @@ export class ProgramTime {
       return `the workload has waited for real I/O${used || ' or a real timer'} while simulated time raced on, so its runs differ: ${REMEDY}`
     if (hasFailed && used !== '')
       return `the workload has started real I/O${used}, for which simulated time does not wait: ${REMEDY}`
+    if (hasFailed && this.#hasRealTimer)
+      return 'the workload has set a real timer, for which simulated time does not wait: does a module copy `setTimeout` or `setInterval` when it loads?'
     return undefined
   }
 
@@ -111,7 +114,10 @@ export class ProgramTime {
   }
 
   #adoptSleep(scope: Scope, sleep: StoppedSleep | undefined): void {
-    if (sleep === undefined) return
+    if (sleep === undefined) {
+      this.#hasRealTimer = true
+      return
+    }
     this.#stoppedSleeps.add(sleep)
     const wake = (): void => {
       sleep.wake()

@@ -1,6 +1,7 @@
 /** The options of `simulate`: their checks, and the plan that they describe. */
 
 import { readSecrets } from '../../src/access/secret.ts'
+import { type TemporalDuration, wholeMs } from '../../src/client/calls/durations.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { FsyncMode } from '../../src/storage/log/log-options.ts'
 import { type Fault, familyOf, isFaultKind, PROCESS_KINDS, SWARM_KINDS } from '../faults/index.ts'
@@ -59,7 +60,7 @@ export interface SimulateOptions {
   /** The key prefixes whose puts and deletes the nodes record in their history. Default: none. */
   readonly historyPrefixes?: readonly string[]
   /** How long the history keeps a change, in ms, at least 1,000. Default: seven days. */
-  readonly historyKeepMs?: number
+  readonly historyKeepMs?: number | TemporalDuration
   /**
    * For a program that needs real I/O. Its timers, clocks and random numbers stay real, and the cluster runs no faster than
    * real time, except during `sleep` and the cluster's other waits. The runs of a seed then differ. Default false.
@@ -167,7 +168,8 @@ function planOf(options: SimulateOptions, { kinds, listed, isAimed }: FaultReque
   }
 }
 
-function historyOf({ historyPrefixes: prefixes, historyKeepMs: keepMs }: SimulateOptions): Pick<Plan, 'history'> {
+function historyOf({ historyPrefixes: prefixes, historyKeepMs }: SimulateOptions): Pick<Plan, 'history'> {
+  const keepMs = wholeMs(historyKeepMs)
   if (prefixes === undefined && keepMs === undefined) return {}
   const isList = Array.isArray(prefixes) && prefixes.every((prefix) => typeof prefix === 'string')
   if (!isList) throw wrong("a history needs historyPrefixes, as in historyPrefixes: ['orders/']")

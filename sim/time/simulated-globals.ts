@@ -4,10 +4,11 @@
  */
 
 import crypto, * as cryptoImports from 'node:crypto'
-import { syncBuiltinESMExports } from 'node:module'
 import { performance as nodePerformance } from 'node:perf_hooks'
+import * as processImports from 'node:process'
 import timers, * as timersImports from 'node:timers'
 import timersPromises, * as timersPromisesImports from 'node:timers/promises'
+import { type Import, setImports } from './builtin-imports.ts'
 import { currentScope, type Scope } from './scope.ts'
 import { promisedInterval, promisedTimer, SimulatedTimer, type TimerKind, timeoutSignal } from './simulated-timer.ts'
 import { SIM_EPOCH_MS } from './world.ts'
@@ -96,6 +97,13 @@ const randomBytes: Simulated = ({ random }, args, original) => {
   return filled
 }
 
+/** The original checks the arguments. With a callback it returns nothing, and stays real. */
+const randomInt: Simulated = ({ random }, args, original) => {
+  if (original(...args) === undefined) return undefined
+  const [min, max] = (args[1] === undefined ? [0, args[0]] : args) as [number, number]
+  return min + Math.floor(random() * (max - min))
+}
+
 const UUIDS: Functions = {
   randomUUID: (scope) => uuidOf(scope, 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'),
   randomUUIDv7: (scope) => {
@@ -115,7 +123,8 @@ const asMicrotask: Simulated = (scope, [callback, ...args]) =>
 const MODULES: readonly (readonly [object, object, Functions])[] = [
   [timers, timersImports, TIMERS],
   [timersPromises, timersPromisesImports, PROMISED_TIMERS],
-  [crypto, cryptoImports, { ...UUIDS, randomBytes }],
+  [crypto, cryptoImports, { ...UUIDS, randomBytes, randomInt }],
+  [process, processImports, { hrtime }],
 ]
 
 /** Fake timers replace some of these objects, and a runtime may lack some. */
@@ -128,7 +137,6 @@ function objects(): readonly (readonly [object | undefined, Functions])[] {
     [Date, { now: unixMsOf }],
     ...[globalThis.performance, nodePerformance].map((clock) => [clock, PERFORMANCE] as const),
     [process.hrtime, { bigint: nanosecondsOf }],
-    [process, { hrtime }],
     [globalThis.Temporal?.Now, TEMPORAL_NOW],
     [Math, { random: (scope) => scope.random() }],
     [isFake(process.nextTick) ? process : undefined, { nextTick: asMicrotask }],
@@ -170,9 +178,13 @@ function dispatching(original: Call, simulated: Simulated): Call {
   return replacement
 }
 
+/** A test that has stubbed a random function expects its own values, also in the workload. */
+const isStubbedRandom = (name: string, call: object): boolean =>
+  /random/i.test(name) && (Reflect.get(call, 'mock') !== undefined || 'isSinonProxy' in call)
+
 function replaceFunction(owner: object, name: string, simulated: Simulated): void {
   const original = Reflect.get(owner, name)
-  if (typeof original !== 'function' || replacements.has(original)) return
+  if (typeof original !== 'function' || replacements.has(original) || isStubbedRandom(name, original)) return
   redefine(owner, name, { value: dispatching(original, simulated), writable: true })
 }
 
@@ -212,8 +224,6 @@ function redefine(owner: object, name: string, replacement: PropertyDescriptor):
   })
 }
 
-type Import = readonly [exports: object, name: string, value: unknown]
-
 function replaceImports(): void {
   const originals: Import[] = []
   const replaced: Import[] = []
@@ -226,12 +236,4 @@ function replaceImports(): void {
     }
   setImports(replaced)
   undoes.push(() => setImports(originals))
-}
-
-/** The only way to change an import is to copy it from the exports for `require`. */
-function setImports(imports: readonly Import[]): void {
-  const required = imports.map(([exports, name]): Import => [exports, name, Reflect.get(exports, name)])
-  for (const [exports, name, value] of imports) Reflect.set(exports, name, value)
-  syncBuiltinESMExports()
-  for (const [exports, name, value] of required) Reflect.set(exports, name, value)
 }

@@ -76,6 +76,20 @@ export class SimulatedTimer implements Disposable {
     return this.#id
   }
 
+  /** The real `clearTimeout` of Node.js resets this field. Code outside the scope calls it, and so does a copy. */
+  get _onTimeout(): unknown {
+    return this.#isCleared ? null : this.#call
+  }
+
+  set _onTimeout(_: unknown) {
+    this.close()
+  }
+
+  /** Tells the real `clearTimeout` that nothing is left to do. */
+  get _destroyed(): boolean {
+    return this.#isCleared
+  }
+
   /** A library may keep one timer for all its callers, as `fetch` does, and refresh it after the run. */
   #continueInRealTime(): this {
     const setTimer = this.#isInterval ? setInterval : setTimeout

@@ -1,6 +1,7 @@
 /** `startCluster` and its result: a group of real nodes behind the calls that the simulator has too. */
 
 import { readFileSync } from 'node:fs'
+import { type TemporalDuration, wholeMs } from '../client/calls/durations.ts'
 import type { Flexible } from '../client/calls/flexible.ts'
 import type { Client, ConnectOptions } from '../client/client.ts'
 import { closeAtOnce, partsOf } from '../client/client-parts.ts'
@@ -151,7 +152,8 @@ class RunningCluster implements LocalCluster {
     await untilRecovered(this.#group)
   }
 
-  async sleep(ms: number, options?: SleepOptions): Promise<void> {
+  async sleep(duration: number | TemporalDuration, options?: SleepOptions): Promise<void> {
+    const ms = typeof duration === 'number' ? duration : wholeMs<number>(duration)
     checkMs('the time to sleep', ms)
     this.#group.checkOpen()
     await sleepUnlessAborted(options, (wake) => afterRealTime(ms, wake))

@@ -3,7 +3,7 @@
  * that uses only this type runs unchanged on both.
  */
 
-import { wholeMs } from '../client/calls/durations.ts'
+import { type TemporalDuration, wholeMs } from '../client/calls/durations.ts'
 import type { Flexible } from '../client/calls/flexible.ts'
 import { warnOnce } from '../client/calls/warnings.ts'
 import type { Client, ConnectOptions } from '../client/client.ts'
@@ -51,7 +51,7 @@ export interface TestCluster {
   /** Lets a paused node continue. */
   resume(node: string): void | Promise<void>
   /** Resolves after `ms` milliseconds of the cluster's time. */
-  sleep(ms: number, options?: SleepOptions): Promise<void>
+  sleep(ms: number | TemporalDuration, options?: SleepOptions): Promise<void>
   /**
    * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count, but
    * members that you have added to a local cluster do. Rejects with an `ERR_TIMEOUT` that says which nodes differ.

@@ -1,8 +1,10 @@
 /** Inside a workload, time and chance are simulated. Timers belong to their process, and everything outside stays real. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import fs, * as fsImports from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { hrtime } from 'node:process'
 import { setTimeout as importedSetTimeout } from 'node:timers'
 import { scheduler, setInterval as ticks, setTimeout as wait } from 'node:timers/promises'
 import { promisify } from 'node:util'
@@ -15,6 +17,7 @@ type Workload = SimulateOptions['workload']
 
 const copiedSleep = promisify(setTimeout)
 const copiedSetTimeout = setTimeout
+const copiedClearTimeout = clearTimeout
 
 function attempt(workload: Workload, more: Partial<SimulateOptions> = {}): Promise<SimulateResult> {
   return simulateQuietly({ nodes: 1, seconds: 0, workload, ...more })
@@ -51,6 +54,11 @@ describe('inside a workload', () => {
     ['a sleep that was copied before the run', () => copiedSleep(7_000)],
   ])('%s waits for simulated time', async (_, sleep) => {
     await passes(async (cluster) => expect(await durationOf(cluster, sleep)).toBe(7_000))
+  })
+
+  it('cluster.sleep accepts a Temporal.Duration', async () => {
+    const duration = Temporal.Duration.from({ seconds: 7 })
+    await passes(async (cluster) => expect(await durationOf(cluster, () => cluster.sleep(duration))).toBe(7_000))
   })
 
   it('all clocks show the time of the cluster', async () => {
@@ -254,6 +262,47 @@ describe('outside a workload', () => {
 it('a fake `queueMicrotask` does not hold back a workload', async () => {
   vi.useFakeTimers({ toFake: ['queueMicrotask'] })
   await passes(() => new Promise((resolve) => queueMicrotask(resolve)))
+})
+
+describe('the mocks of a test', () => {
+  it('do not reach the imports of built-in modules', async () => {
+    const before = [fsImports.existsSync, hrtime]
+    {
+      using _ = vi.spyOn(fs, 'existsSync')
+      await passes(async () => expect(hrtime()).toEqual(process.hrtime()))
+    }
+    expect(fsImports.existsSync).toBe(before[0])
+    expect(hrtime).toBe(before[1])
+  })
+
+  it('still decide random numbers', async () => {
+    using _ = vi.spyOn(Math, 'random').mockReturnValue(0.5)
+    await passes(async () => expect(Math.random()).toBe(0.5))
+  })
+})
+
+it('the real `clearTimeout` clears a simulated timer', async () => {
+  const outside = AsyncLocalStorage.snapshot()
+  await passes(async () => {
+    copiedClearTimeout(setTimeout(() => expect.fail('a copy has not cleared it'), 10))
+    const timer = setInterval(() => expect.fail('the outside has not cleared it'), 10)
+    outside(() => clearInterval(timer))
+    await wait(100)
+  })
+})
+
+it('the seed decides `randomInt`', async () => {
+  const workload = (): Promise<void> => wait(randomInt(10_000) + randomInt(5, 10_000))
+  expect((await passes(workload)).traceHash).toBe((await passes(workload)).traceHash)
+})
+
+it('a failed run names a timer that was set through a copy', async () => {
+  const { warnings } = await attempt(async () => {
+    using _ = copiedSetTimeout(() => {}, 100_000)
+    await wait(200_000)
+    expect.fail('the timer has not fired')
+  })
+  expect(warnings).toEqual([expect.stringContaining('a real timer')])
 })
 
 describe('real I/O', () => {
