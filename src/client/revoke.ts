@@ -5,6 +5,7 @@ import { isTokenName } from '../access/token-limits.ts'
 import { invalidArgument } from '../core/errors.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import type { Flexible } from './calls/flexible.ts'
+import { warnOnce } from './calls/warnings.ts'
 import type { Store, WriteOptions } from './store/store.ts'
 
 /** The result of `revoke`. */
@@ -23,9 +24,13 @@ export function latestMsOf({ nowMs, offsetsMs }: StatusReport): number {
   return nowMs + Math.max(0, ...Object.values(offsetsMs))
 }
 
-/** Throws `ERR_INVALID_ARGUMENT`. */
+/** Throws `ERR_INVALID_ARGUMENT`. A name is never corrected: `shop/` with a missing user must not revoke all users. */
 export function checkTokenName(name: unknown): void {
   if (!isTokenName(name)) throw invalidArgument('the name of a token has 1 to 256 characters')
+  if (/^eyJ[\w-]+\.[\w-]+\.[\w-]+$/.test(name))
+    warnOnce('revoke got a token, which stays valid: pass the name that it was created with')
+  else if (/^[\s/]|[\s/]$|[*,]/.test(name))
+    warnOnce('revoke takes one literal name, not a prefix, a pattern or a list: shop also revokes shop/ada')
 }
 
 /**

@@ -1,9 +1,10 @@
 /** Programs read the history of the keys that they may read, revoke tokens, and convert versions. */
 
 import * as fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { mayScan, NO_RIGHTS } from '../../src/access/rights.ts'
+import { forgetWarnings } from '../../src/client/calls/warnings.ts'
 import {
   formatVersion,
   parseVersion,
@@ -105,6 +106,15 @@ it.each(['a node', 'a client'])('%s revokes the tokens of a name, and can issue 
   await expect(kv.get('shop/a')).rejects.toMatchObject(NOT_ALLOWED)
   const again = startClient(node.url, { token: await node.token({ name: 'ada', read: 'shop/' }) })
   expect(await again.get('shop/a')).toBe(1)
+})
+
+it.each(['shop/', 'shop/*', 'ada,bob', 'eyJh.eyJz.c2ln'])('warns that revoking %s misses its aim', async (name) => {
+  const { node } = await shop()
+  forgetWarnings()
+  using emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  await node.revoke('shop/ada')
+  await node.revoke(name)
+  expect(emit).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('revoke'))
 })
 
 it('revoking needs the right admin, and a name', async () => {

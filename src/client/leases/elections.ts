@@ -89,7 +89,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
         await lease.release()
         break
       }
-      const done = await open.run(lease, () => workUnder(lease, work, isClosing))
+      const done = await open.run(lease, () => workUnder(lease, work, open))
       if (done !== undefined) return done.result
     }
     throw closedError()
@@ -116,6 +116,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     },
     stopWork: open.stopWork,
     refuseLeases: open.refuseLeases,
+    leaseActivity: open.leaseActivity,
     closeLeases: open.closeLeases,
   }
 }
@@ -151,7 +152,7 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
 async function workUnder<V, T>(
   lease: HeldLease<V>,
   work: (lease: Lease<V>) => T | Promise<T>,
-  isClosing: () => boolean,
+  open: OpenLeases<V>,
 ): Promise<{ readonly result: T } | undefined> {
   try {
     const returned = work(lease)
@@ -160,11 +161,11 @@ async function workUnder<V, T>(
     const result = await returned
     return lease.isKept || lease.isReleased ? { result } : undefined
   } catch (error) {
-    if (isClosing()) warnIfTooLate(lease, error)
+    if (open.phase !== 'open') warnIfTooLate(lease, error)
     if (lease.isHeld || lease.isReleased || !isEndOf(lease, error)) throw error
     return undefined
   } finally {
-    await lease.release()
+    await open.release(lease)
   }
 }
 

@@ -122,6 +122,10 @@ export class HeldLease<V> implements Lease<V> {
     return this.saveBytes(() => this.#codec.encode(value))
   }
 
+  get isSaving(): boolean {
+    return this.#saving.length > 0
+  }
+
   get hasState(): boolean {
     return this.#state !== undefined
   }

@@ -10,6 +10,7 @@
 import { HearsayError } from '../../core/errors.ts'
 import { closedError } from '../calls/call-options.ts'
 import type { GracePeriod } from '../calls/grace-period.ts'
+import type { LeaseActivity } from '../store/running-calls.ts'
 import type { HeldLease } from './held-lease.ts'
 import type { LeaseSource } from './lease-source.ts'
 
@@ -23,6 +24,7 @@ export interface LeaseClosing {
   stopWork(): GracePeriod | undefined
   /** Call this when the store refuses calls. Ends the waits for leases, and tells all holders, but releases nothing. */
   refuseLeases(): void
+  leaseActivity(): LeaseActivity
   /** Call this when the earlier calls have ended. Releases all leases, but lets those of unfinished work expire. */
   closeLeases(): Promise<void>
 }
@@ -36,6 +38,8 @@ export class OpenLeases<V> implements LeaseClosing {
   readonly #works = new Map<HeldLease<V>, Promise<unknown>>()
   readonly #stopped = Promise.withResolvers<void>()
   #phase: 'open' | 'stopping' | 'closed' = 'open'
+  #hasLostWhileClosing = false
+  #isReleasing = false
 
   constructor(source: LeaseSource) {
     this.#source = source
@@ -49,7 +53,9 @@ export class OpenLeases<V> implements LeaseClosing {
     this.#held.add(lease)
     lease.onOver = () => {
       this.#held.delete(lease)
-      if (this.#phase === 'stopping' && lease.isLost) this.#enter('closed')
+      if (this.#phase === 'open' || !lease.isLost) return
+      this.#hasLostWhileClosing = true
+      if (this.#phase === 'stopping') this.#enter('closed')
     }
   }
 
@@ -63,6 +69,17 @@ export class OpenLeases<V> implements LeaseClosing {
       this.#works.delete(lease)
       finished.resolve()
     }
+  }
+
+  /** Ends the lease of finished work. A closing store keeps it for `closeLeases`, since calls of the work may still complete. */
+  async release(lease: HeldLease<V>): Promise<void> {
+    if (this.#phase === 'open' || this.#isReleasing) await lease.release()
+  }
+
+  readonly leaseActivity = (): LeaseActivity => {
+    const held = [...this.#held]
+    if (this.#hasLostWhileClosing || held.some((lease) => lease.isLost)) return 'lost'
+    return held.some((lease) => lease.isSaving) ? 'saving' : 'idle'
   }
 
   readonly stopWork = (): GracePeriod | undefined => {
@@ -82,11 +99,16 @@ export class OpenLeases<V> implements LeaseClosing {
 
   readonly closeLeases = async (): Promise<void> => {
     this.#enter('closed')
+    this.#isReleasing = true
     const locks = [...this.#held].filter((lease) => !this.#works.has(lease))
     const released = locks.map((lease) => lease.release())
     if (this.#works.size > 0) {
-      await this.#untilFinished([...this.#works.keys()], WORK_MS_MAX)
-      for (const lease of this.#works.keys()) lease.abandon()
+      const leaders = [...this.#works.keys()]
+      await this.#untilFinished(leaders, WORK_MS_MAX)
+      for (const lease of leaders) {
+        if (this.#works.has(lease)) lease.abandon()
+        else released.push(lease.release())
+      }
     }
     await Promise.all(released)
     await this.#source.untilReleased?.()

@@ -38,6 +38,8 @@ import type {
 /** The operations that merged values need from their store. Keys include the prefix. */
 export interface ValuesPort {
   target(): CallTarget
+  /** Reads several pages as one call, which `close` completes. */
+  inOneCall<T>(work: (port: ValuesPort) => Promise<T>): Promise<T>
   parts(rules: CallRules, key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
   /** Only on embedded stores. */
   partsNow(rules: CallRules, key: string, query: PartsQuery, options: object | undefined): Parts
@@ -185,13 +187,18 @@ abstract class Collection<V> extends MergedValue {
   }
 
   /** Reads all elements, in the order of their names. */
-  protected async elements(
+  protected elements(rules: CallRules, options: ReadOptions | undefined): Promise<Parts['elements']> {
+    return this.port.inOneCall((port) => this.elementsThrough(port, rules, options))
+  }
+
+  protected async elementsThrough(
+    port: ValuesPort,
     rules: CallRules,
     options: ReadOptions | undefined,
     prune?: PageHooks['prune'],
   ): Promise<Parts['elements']> {
     const pages = elementPages(ALL_ELEMENTS, { check: (page) => this.elementsIn(page), prune })
-    return (await readPages(pages, (query) => this.port.parts(rules, this.key, query, options))).elements
+    return (await readPages(pages, (query) => port.parts(rules, this.key, query, options))).elements
   }
 
   protected elementsNow(
@@ -352,9 +359,13 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
   }
 
   async top(options: TopOptions = {}): Promise<[member: string, score: number][]> {
+    return await this.port.inOneCall((port) => this.#top(port, options))
+  }
+
+  async #top(port: ValuesPort, options: TopOptions): Promise<[member: string, score: number][]> {
     const checked = asObject(RANKING_CALLS.top, options)
     const { scores, limit } = queryOf(options)
-    const page = await this.port.parts(
+    const page = await port.parts(
       RANKING_CALLS.top,
       this.key,
       { scores, limit: Math.min(limit, PAGE_ELEMENTS) },
@@ -365,7 +376,7 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
     // Between two pages by score, a member could move into the part that has been read. Its name cannot move.
     const { min, max, reverse } = options
     const prune: PageHooks['prune'] = (members) => new Map(topOf(members, { min, max, reverse, limit }))
-    return topOf(await this.elements(RANKING_CALLS.top, checked, prune), options)
+    return topOf(await this.elementsThrough(port, RANKING_CALLS.top, checked, prune), options)
   }
 
   topSync(options: TopOptions = {}): [member: string, score: number][] {

@@ -16,7 +16,11 @@ export interface ClientTimers extends Timers {
   readonly unfaked?: { after(ms: number, call: () => void): void }
 }
 
+/** `close` waits for a `save` as for other calls, and completes no call once a lease is lost. */
+export type LeaseActivity = 'idle' | 'saving' | 'lost'
+
 export class RunningCalls {
+  readonly #leases: () => LeaseActivity
   readonly #bytes: ByteStore
   readonly #timers: ClientTimers
   #count = 0
@@ -24,14 +28,15 @@ export class RunningCalls {
   #isOver = false
   #completion: Promise<void> | undefined
 
-  constructor(bytes: ByteStore, timers: ClientTimers) {
+  constructor(bytes: ByteStore, timers: ClientTimers, leases: () => LeaseActivity) {
+    this.#leases = leases
     this.#bytes = bytes
     this.#timers = timers
   }
 
   /** Whether calls must fail instead of making another request. */
   get isOver(): boolean {
-    return this.#isOver
+    return this.#isOver || (this.#completion !== undefined && this.#leases() === 'lost')
   }
 
   async track<T>(call: Promise<T>): Promise<T> {
@@ -72,7 +77,9 @@ export class RunningCalls {
 
   #shouldWait(endMs: number): boolean {
     const { clock, hasUnanswered, mayReachNode } = this.#bytes
-    const isBusy = this.#count > 0 || hasUnanswered
+    const leases = this.#leases()
+    if (leases === 'lost') return false
+    const isBusy = this.#count > 0 || hasUnanswered || leases === 'saving'
     return isBusy && mayReachNode && !this.#isAbandoned && !this.#isOver && clock.monoMs() < endMs
   }
 }

@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from 'vitest'
 import { closeAtOnce } from '../../../src/client/client-parts.ts'
-import type { Elections } from '../../../src/client/leases/lease.ts'
+import type { Elections, Lease } from '../../../src/client/leases/lease.ts'
 import { COMPLETION_MS_MAX } from '../../../src/client/store/running-calls.ts'
 import type { Store } from '../../../src/client/store/store.ts'
 import { startClient, startNode, startVoter } from '../../support/nodes.ts'
@@ -81,6 +81,47 @@ describe.each<[string, () => Promise<Store & Elections>]>([
     value.resolve(7)
     await closed
     expect(await updated).toBe(7)
+  })
+
+  it('keeps the lease of finished work until its calls have completed', async () => {
+    const kv = await open()
+    const began = Promise.withResolvers<Lease>()
+    const led = kv.lead('job', (lease) => {
+      began.resolve(lease)
+      return lease.ended
+    })
+    const lease = await began.promise
+    const wasKept = kv.update('a', () => led.then(() => Reflect.get(lease, 'isKept')))
+    await kv.close()
+    expect(await wasKept).toBe(true)
+    expect(Reflect.get(lease, 'isKept')).toBe(false)
+  })
+
+  it('completes no call after a lease is lost', async () => {
+    const kv = await open()
+    const lock = await kv.acquire('lock', { leaseMs: 2_000 })
+    const updated = kv.update('a', async () => {
+      await lock.ended
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_100)
+      return 1
+    })
+    const [error] = await Promise.all([errorOf(updated), kv.close()])
+    expect(error).toMatchObject(CLOSED)
+  })
+
+  it('completes the saves of a lease', async () => {
+    const kv = await open()
+    const lock = await kv.acquire('lock')
+    await Promise.all([lock.save(1), lock.save(2), kv.close()])
+    expect(lock.state).toBe(2)
+  })
+
+  it('completes a read of a set with several pages', async () => {
+    const kv = await open()
+    for (let part = 0; part < 21; part++)
+      await kv.set('s').add(...Array.from({ length: 500 }, (_, at) => `${part}/${at}`))
+    const [members] = await Promise.all([kv.set('s').values(), kv.close()])
+    expect(members.size).toBe(10_500)
   })
 
   it('releases its locks only after the earlier calls', async () => {
