@@ -1,7 +1,7 @@
 /** The dashboard: a single page that shows either one session or the form to sign in, so no session meets another. */
 
 import { type JSX, render } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { ANONYMOUS, type Identity, identityOf } from './parts/identity.ts'
 import { Session, type SessionEnd } from './session.tsx'
 import { INCOMPLETE_TOKEN, SignIn } from './sign-in.tsx'
@@ -26,6 +26,15 @@ function Dashboard(): JSX.Element {
     if (wasAccepted) history.replaceState(null, '', '#/')
     setState({ kind: 'signIn', refusal })
   }
+  useEffect(() => {
+    // A page that the browser has kept for its Back button has missed any sign-out, and so may its session storage.
+    const signOutIfRevived = ({ persisted }: PageTransitionEvent): void => {
+      if (persisted && state.kind === 'session' && state.identity !== ANONYMOUS)
+        signOut({ refusal: undefined, wasAccepted: true })
+    }
+    addEventListener('pageshow', signOutIfRevived)
+    return () => removeEventListener('pageshow', signOutIfRevived)
+  }, [state])
   if (state.kind === 'signIn') return <SignIn refusal={state.refusal} signIn={signIn} />
   return <Session identity={state.identity} onEnd={signOut} />
 }

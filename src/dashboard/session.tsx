@@ -75,12 +75,15 @@ export function Session({ identity, onEnd }: SessionProps): JSX.Element {
   useEffect(() => {
     if (signInError !== undefined) end(token && signInError.message)
   }, [signInError])
+  const isServerUp = cluster.answer !== undefined && !isOld(cluster)
+  const isCutOff = failure !== undefined && !isServerUp
   useEffect(() => {
-    if (aheadMs === undefined) return
-    // No node reports the expiry while the network is down. A single timer would be late after the computer has slept.
+    // A node that answers reports the expiry itself, and the time in a `Date` header may be that of a proxy.
+    if (aheadMs === undefined || !isCutOff) return
+    // A single timer would be late after the computer has slept.
     const timer = setInterval(() => Date.now() + aheadMs >= expiresAtMs && end('it has expired'), EXPIRY_EVERY_MS)
     return () => clearInterval(timer)
-  }, [aheadMs])
+  }, [aheadMs, isCutOff])
 
   const name = cluster.answer?.nodes.find(({ status }) => status !== undefined)?.status?.cluster
   useEffect(() => {
@@ -92,7 +95,6 @@ export function Session({ identity, onEnd }: SessionProps): JSX.Element {
   // Matches the breakpoint in page.css, below which the open key replaces the list.
   const isNarrow = matchMedia('(max-width: 48rem)').matches
   useScrollRestoration(tab === 'keys' ? `${prefix}\n${isNarrow ? selected : ''}` : `${tab}`)
-  const isServerUp = cluster.answer !== undefined && !isOld(cluster)
   return (
     <Access.Provider value={{ ...identity, client, node, connectCount, aheadMs: aheadMs ?? 0 }}>
       <header>

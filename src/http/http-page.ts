@@ -56,7 +56,8 @@ export function pageAnswer(
       'content-security-policy': Object.entries(rules)
         .map(([name, sources]) => `${name} ${sources}`)
         .join('; '),
-      'cache-control': 'no-cache',
+      // Otherwise the Back button would revive a page with the token of a user who has signed out since.
+      'cache-control': 'no-store',
       'x-content-type-options': 'nosniff',
       'referrer-policy': 'no-referrer',
       'cross-origin-opener-policy': 'same-origin',

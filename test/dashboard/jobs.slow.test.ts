@@ -118,6 +118,24 @@ describe.runIf(HAS_CHROMIUM)('the dashboard', () => {
       expect(await browser.evaluate('sessionStorage.length')).toBe(0)
     })
 
+    it('is not revived by the Back button', async () => {
+      const page = await fetch(a.url.replace('ws:', 'http:'), { headers: { accept: 'text/html' } })
+      expect(page.headers.get('cache-control')).toBe('no-store')
+      await openKey('secrets/db')
+      await browser.evaluate("dispatchEvent(new PageTransitionEvent('pageshow', { persisted: true }))")
+      await until('.sign-in', /Token/)
+      expect(await browser.evaluate('sessionStorage.length')).toBe(0)
+    })
+
+    it('outlasts a wrong clock while its node accepts the token', async () => {
+      await openKey('users/ada')
+      await shiftClock(2 * HOUR_MS)
+      await a.put('users/later', 1)
+      await browser.evaluate('new Promise((resolve) => setTimeout(resolve, 1_000))')
+      await go('#/keys?in=users/')
+      await until('.items', /later/)
+    })
+
     it('ends when its token is revoked', async () => {
       await open({ name: 'eve', read: 'users/' })
       await until('.items', /ada/)
@@ -277,6 +295,14 @@ describe.runIf(HAS_CHROMIUM)('the dashboard', () => {
       await type('#value', 'true')
       await save()
       expect(a.getSync('flags/dark')).toBe(true)
+    })
+
+    it('creates the only key that it may write', async () => {
+      await open({ name: 'bob', write: 'only/one' })
+      await until('.list', /Open or create/)
+      await type('#new-key', 'one')
+      await click('Open')
+      await until('.editor h2', /^only\/one$/)
     })
 
     it('sees its own changes, and is told nothing about other keys', async () => {

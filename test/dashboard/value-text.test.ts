@@ -37,6 +37,14 @@ describe('an edit', () => {
     expect(edited(original, from, to)).toEqual(encode(expected))
   })
 
+  it.each([
+    ['a\r\nb\nc\r\n', 'a\nb\nc\n', 'a\r\nb\nc\r\n'],
+    ['a\r\nb\r\n', 'a\nx\n', 'a\r\nx\r\n'],
+  ])('keeps the line ends of %j when the field is emptied and filled again', (original, typed, expected) => {
+    const emptied = withTyped(toValueText(encode(original)), '')
+    expect(toStored(withTyped(emptied, typed))).toEqual(encode(expected))
+  })
+
   it('leaves in the field what was typed', async () => {
     const text = (...units: string[]) => fc.string({ unit: fc.constantFrom('a', 'b', '😀', '😁', '\n', ...units) })
     await fc.assert(

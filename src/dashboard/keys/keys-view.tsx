@@ -127,14 +127,16 @@ function Path({ prefix }: { readonly prefix: string }): JSX.Element {
 function NewKey({ prefix }: { readonly prefix: string }): JSX.Element {
   const { rights } = useContext(Access)
   const mayCreate = rights.write.some((one) => one.startsWith(prefix) || prefix.startsWith(one))
+  // The prefix of a token may end within a name, or be a whole key.
+  const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1)
   const open = (name: string): void => {
     if (name === '') return
-    location.hash = name.endsWith('/') ? keysLink(prefix + name) : keysLink(prefix, prefix + name)
+    location.hash = name.endsWith('/') ? keysLink(folder + name) : keysLink(prefix, folder + name)
   }
   return (
     <form class="line" onSubmit={onTextSubmit(open)}>
       <label for="new-key">
-        {mayCreate ? 'Open or create' : 'Open'} a key or folder/{prefix !== '' && <SafeText text={` in ${prefix}`} />}
+        {mayCreate ? 'Open or create' : 'Open'} a key or folder/{folder !== '' && <SafeText text={` in ${folder}`} />}
       </label>
       <input id="new-key" autocomplete="off" />
       <button type="submit">Open</button>

@@ -52,6 +52,9 @@ export function fieldText({ text }: Pick<ValueText, 'text'>): string {
 
 /** Takes over only the part of the field that has changed, so that all other line ends stay as they are. */
 export function withTyped(value: ValueText, typed: string): ValueText {
+  const unedited = toValueText(value.source, value.form)
+  // An undo, or a cut and a paste, brings the text back without its carriage returns.
+  if (typed === fieldText(unedited)) return { ...value, text: unedited.text }
   const before = fieldText(value)
   const sharedMax = Math.min(before.length, typed.length)
   let head = 0
@@ -59,7 +62,7 @@ export function withTyped(value: ValueText, typed: string): ValueText {
   let tail = 0
   while (head + tail < sharedMax && before.at(-1 - tail) === typed.at(-1 - tail)) tail++
   const units = value.text.match(/\r\n|./gs) ?? []
-  const lineEnd = /\r?\n/.exec(value.text)?.[0] ?? '\n'
+  const lineEnd = /\r?\n/.exec(unedited.text)?.[0] ?? '\n'
   const inserted = typed.slice(head, typed.length - tail).replaceAll('\n', lineEnd)
   return { ...value, text: units.slice(0, head).join('') + inserted + units.slice(units.length - tail).join('') }
 }
