@@ -95,7 +95,7 @@ export class ProgramTime {
     if (hasFailed && used !== '')
       return `the workload has started real I/O${used}, for which simulated time does not wait: ${REMEDY}`
     if (hasFailed && this.#hasRealTimer)
-      return 'the workload has set a real timer, for which simulated time does not wait: does a module copy `setTimeout` or `setInterval` when it loads?'
+      return 'the workload has set a real timer, for which simulated time does not wait: does a module copy the timer functions when it loads?'
     return undefined
   }
 

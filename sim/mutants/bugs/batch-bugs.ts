@@ -106,6 +106,15 @@ export const BATCH_BUGS: readonly Mutant[] = [
   },
   {
     ...BATCHES,
+    id: 'older-write-supersedes-batch',
+    rule: 'superseded',
+    text: 'A batch leaves a key as it is because of an agreed write from before its notice.',
+    file: COMPLETION,
+    find: ' && madeAtOf(held) > this.#first.announcedAt',
+    replace: '',
+  },
+  {
+    ...BATCHES,
     id: 'notice-deleted-unconfirmed',
     rule: 'keep',
     text: 'A repair deletes the notice of a committed batch, although the voters lack its values.',

@@ -10,9 +10,11 @@
 import { HearsayError } from '../../core/errors.ts'
 import { closedError } from '../calls/call-options.ts'
 import type { GracePeriod } from '../calls/grace-period.ts'
-import type { LeaseActivity } from '../store/running-calls.ts'
 import type { HeldLease } from './held-lease.ts'
 import type { LeaseSource } from './lease-source.ts'
+
+/** `close` waits for a `save` as for other calls, and completes no call once a lease is lost. */
+export type LeaseActivity = 'idle' | 'saving' | 'lost'
 
 /** How long the store stays open for the work of `lead`, and how long the work has to end once calls fail. */
 const WORK_MS_MAX = 3_000

@@ -3,7 +3,7 @@
 import { invalidArgument } from '../../core/errors.ts'
 import type { KeyPrefix } from '../calls/key-prefix.ts'
 import type { Codec } from '../codecs/codec.ts'
-import type { BatchOperation, StoreOperation } from './store-options.ts'
+import type { BatchOperation, PortableOperation } from './store-options.ts'
 
 /** How a store maps its keys and values to those of the node. */
 export interface KeySpace<V = unknown> {
@@ -15,7 +15,7 @@ export interface KeySpace<V = unknown> {
 }
 
 /** It has neither `type` nor `key`, so a batch refuses a copy, which would otherwise write to the wrong store. */
-export class BoundOperation implements StoreOperation {
+export class BoundOperation implements PortableOperation {
   readonly operation: BatchOperation
   readonly #space: KeySpace
 

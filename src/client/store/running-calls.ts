@@ -4,6 +4,7 @@
  */
 
 import type { Timers } from '../../core/ports.ts'
+import type { LeaseActivity } from '../leases/open-leases.ts'
 import type { ByteStore } from './byte-store.ts'
 
 /** How long after the call of `close` the earlier calls may still complete. */
@@ -15,9 +16,6 @@ export interface ClientTimers extends Timers {
   /** Timers that keep running when a test installs fake ones, so that its `await kv.close()` cannot hang. */
   readonly unfaked?: { after(ms: number, call: () => void): void }
 }
-
-/** `close` waits for a `save` as for other calls, and completes no call once a lease is lost. */
-export type LeaseActivity = 'idle' | 'saving' | 'lost'
 
 export class RunningCalls {
   readonly #leases: () => LeaseActivity

@@ -150,6 +150,6 @@ export interface BatchCheck {
 export type BatchOperation<V = unknown> = BatchPut<V> | BatchDelete | BatchTouch | BatchAdd | BatchCheck
 
 /** The result of `operation`: an operation that keeps the prefix and the codec of its store in the batch of another. */
-export interface StoreOperation {
+export interface PortableOperation {
   readonly [Symbol.toStringTag]: 'HearsayOperation'
 }

@@ -6,8 +6,9 @@
 
 import { invariant, type Refusal } from '../errors.ts'
 import type { AcceptedWrite } from '../history/recorder.ts'
-import type { Entry, Version } from '../model/entry.ts'
+import { mayBeAgreed, type Version } from '../model/entry.ts'
 import type { DecidedChange } from '../model/entry-change.ts'
+import { madeAtOf } from '../model/late-write.ts'
 import type { Change } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
 import { BatchAttempt, type BatchPorts, canAttempt, mayWrite } from './batch-attempt.ts'
@@ -163,20 +164,40 @@ export class BatchCompletion {
   #apply(attempt: BatchAttempt, now: Now): void {
     const commit = this.#outcome
     const isDue = typeof commit === 'object' && this.#notice?.isApplied === false
-    const recorded = isDue && { changes: commit.changes.map(askedChangeOf), options: { agree: true, by: commit.by } }
-    if (recorded && this.#write(commit.changes, attempt, now, recorded)) this.#confirm(attempt, now)
+    if (isDue && this.#writeValues(commit, attempt, now)) this.#confirm(attempt, now)
     else this.#retry(attempt, now)
+  }
+
+  /** The rule `superseded`: a later agreed write stays. It is written back, so that the voters confirm it with the values. */
+  #writeValues({ changes, by }: Commit, attempt: BatchAttempt, now: Now): boolean {
+    const due = changes.filter(({ key }) => !this.#isSuperseded(key))
+    const kept = changes.filter((change) => !due.includes(change)).map(({ key }) => this.#writeBackOf(key, now))
+    if (kept.length > 0) {
+      const ports = this.#ports
+      if (!mayWrite(ports, this.noticeKey, now) || !ports.writes.writeBatchWithin(kept, attempt.end, now)) return false
+    }
+    return this.#write(due, attempt, now, { changes: due.map(askedChangeOf), options: { agree: true, by } })
+  }
+
+  /** Only voters that did not heed the notice allow this: those before a restore, or those of the previous release. */
+  #isSuperseded(key: string): boolean {
+    const held = this.#ports.node.state.store.heldWithoutValue(key)
+    return held !== undefined && mayBeAgreed(held) && madeAtOf(held) > this.#first.announcedAt
+  }
+
+  #writeBackOf(key: string, now: Now): DecidedChange {
+    const shown = this.#ports.visible.plain(key, () => now)
+    return writeBackOf(key, shown)
   }
 
   /** The rule `adopted`: has the values of an earlier attempt confirmed, and overrides the ranges that may have missed them. */
   #adopt(attempt: BatchAttempt, now: Now): void {
-    const { election, visible } = this.#ports
+    const { election } = this.#ports
     const isOpen = (key: string): boolean =>
       finalityOf(this.#ports, key, attempt.coveredGrantsOf(key, now), now).closed.size < election.quorumSize
     const open = this.#first.writes.filter(isOpen)
     if (open.length > 0 && attempt.awaitFurtherGrants(now)) return
-    const shownAt = (key: string): Entry | undefined => visible.plain(key, () => now)
-    const changes = open.map((key) => writeBackOf(key, shownAt(key)))
+    const changes = open.map((key) => this.#writeBackOf(key, now))
     if (open.length === 0 || this.#write(changes, attempt, now)) this.#confirm(attempt, now)
     else this.#retry(attempt, now)
   }

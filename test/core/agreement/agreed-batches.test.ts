@@ -23,6 +23,7 @@ import {
   interrupt,
   livingEntriesAt,
   NEW,
+  NO_CALL,
   OLD,
   pairAt,
   put,
@@ -238,11 +239,11 @@ describe('the rules of batches', () => {
     expect(recorded() - before).toBe(2)
   })
 
-  it('`repair`: a batch that nobody waits for is finished after ten seconds', () => {
+  it('`repair`: a batch that nobody waits for is finished after two seconds', () => {
     const nodes = setUp()
     const [a, b, c] = nodes
     interrupt(COMMITTED, nodes)
-    run(11_000, a, b, c)
+    finish(NO_CALL, [a, b, c], 3_000)
     expect(pairAt(a)).toBe(NEW)
   })
 

@@ -70,6 +70,9 @@ export function interrupt(hops: number, nodes: ReturnType<typeof setUp>, more: P
   return op
 }
 
+/** With this, `finish` runs for all of its time. */
+export const NO_CALL = -1
+
 /** Runs the nodes until the call at the first of them has ended, for at most `withinMs`. */
 export function finish(op: number, nodes: readonly ReplicaBench[], withinMs = 2_000): string | undefined {
   const node = nodes[0] as ReplicaBench
@@ -94,6 +97,8 @@ export function rejoin(awayMs: number, nodes: ReturnType<typeof setUp>): void {
   nodes[3].advance(awayMs)
   linkAll(...nodes)
   runHeartbeats(20, ...nodes)
+  // In heartbeat intervals all voters act at the same instant, so their repairs deny each other.
+  finish(NO_CALL, nodes, 1_000)
 }
 
 export function livingEntriesAt({ replica }: ReplicaBench): readonly string[] {

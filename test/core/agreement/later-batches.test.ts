@@ -1,0 +1,58 @@
+/** The values of an interrupted batch never replace part of a later one. */
+
+import { expect, it } from 'vitest'
+import { ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { outcome } from './agreed-bench.ts'
+import {
+  agreedPair,
+  batch,
+  begin,
+  COMMITTED,
+  finish,
+  hop,
+  interrupt,
+  NO_CALL,
+  pairAt,
+  put,
+  rejoin,
+  setUp,
+  versionAt,
+  WRITTEN,
+} from './batch-bench.ts'
+
+it('keeps the delete of a key that a repair has created, if the voters collect early', () => {
+  const nodes = setUp({ replica: { memoryBytesMax: 64 * 2 ** 20, backlogBytesMax: 1, backlogKeepMs: 2_000 } })
+  const [a, b, c] = nodes
+  interrupt(WRITTEN, nodes)
+  finish(NO_CALL, [a, b, c], 12_000)
+  expect(a.read('y')).toBe('new')
+  expect(finish(batch(a, put('x', 'later'), { kind: 'delete', key: 'y' }), [a, b, c])).toBe('')
+  runHeartbeats(15, a, b, c)
+  expect(a.replica.counters.floorsRaisedEarly).toBeGreaterThan(0)
+  rejoin(30_000, nodes)
+  expect(agreedPair(...nodes)).toBe('later undefined')
+})
+
+it('`superseded`: keeps a later batch in a backup that lacks the values of the earlier one', () => {
+  const nodes = setUp()
+  const [a, , c, d] = nodes
+  begin(d)
+  hop(COMMITTED, ...nodes)
+  // From now on c hears only from a and b.
+  const step = c.step.bind(c)
+  c.step = (input) => {
+    if (input.kind !== 'message' || input.from !== 'd') step(input)
+  }
+  hop(6, ...nodes)
+  const op = batch(a, put('x', 'later', { ifVersion: versionAt(a, 'x') }), put('z', 'later'))
+  hop(8, ...nodes)
+  expect(outcome(a, op)).toBe('')
+  expect(pairAt(c)).toBe('later undefined')
+  const log = [...{ [Symbol.iterator]: () => c.replica.snapshot('backup') }].filter(
+    ({ kind }) => !['origin', 'election', 'member', 'founders', 'memberNotes', 'establishment'].includes(kind),
+  )
+  const restored = ReplicaBench.ready('e', { log, wallMs: a.wallMs + 60_000 })
+  restored.command({ kind: 'nameVoters', nodes: ['e'], isAgain: false })
+  runHeartbeats(8, restored)
+  expect(`${agreedPair(restored)} ${restored.read('z')}`).toBe('later new later')
+})
