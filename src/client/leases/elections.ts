@@ -89,7 +89,8 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
         await lease.release()
         break
       }
-      const done = await open.run(lease, () => workUnder(lease, work, open))
+      // A closing store releases the lease later, and the process may exit as soon as `lead` settles.
+      const done = await open.run(lease, () => workUnder(lease, work, open)).finally(() => lease.untilOver())
       if (done !== undefined) return done.result
     }
     throw closedError()

@@ -36,6 +36,7 @@ export class HeldLease<V> implements Lease<V> {
   #hasResigned = false
   #wasReleasedInTime = false
   #resigned: Promise<void> | undefined
+  readonly #over = Promise.withResolvers<void>()
   #state: Uint8Array | undefined
   /** Whether the latest write under this lease is a tombstone, which the grant may have written back. */
   #hasTombstone: boolean
@@ -162,6 +163,12 @@ export class HeldLease<V> implements Lease<V> {
     await this.#resigned
   }
 
+  /** Resolves once the lease has ended, and its node has been told of a release. */
+  async untilOver(): Promise<void> {
+    await this.#over.promise
+    await this.#resigned
+  }
+
   /** Signals the work to stop. This caller keeps the lease until `release`, and can still save its state. */
   interrupt(error: HearsayError): void {
     this.#abort(error)
@@ -170,6 +177,7 @@ export class HeldLease<V> implements Lease<V> {
   #stop(error: HearsayError): void {
     if (this.#isOver) return
     this.#isOver = true
+    this.#over.resolve()
     this.#cancelTimer()
     this.onOver()
     for (const { settle } of this.#saving.splice(0)) settle(failedCall(this.#lost(true)))

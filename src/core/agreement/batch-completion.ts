@@ -6,7 +6,7 @@
 
 import { invariant, type Refusal } from '../errors.ts'
 import type { AcceptedWrite } from '../history/recorder.ts'
-import { mayBeAgreed, type Version } from '../model/entry.ts'
+import type { Version } from '../model/entry.ts'
 import type { DecidedChange } from '../model/entry-change.ts'
 import { madeAtOf } from '../model/late-write.ts'
 import type { Change } from '../model/write-request.ts'
@@ -175,14 +175,15 @@ export class BatchCompletion {
     if (kept.length > 0) {
       const ports = this.#ports
       if (!mayWrite(ports, this.noticeKey, now) || !ports.writes.writeBatchWithin(kept, attempt.end, now)) return false
+      attempt.leaveOpen(kept.map(({ key }) => key))
     }
     return this.#write(due, attempt, now, { changes: due.map(askedChangeOf), options: { agree: true, by } })
   }
 
-  /** Only voters that did not heed the notice allow this: those before a restore, or those of the previous release. */
+  /** This happens after a restore. Entries of the previous release have no flag, so its plain writes cannot count here. */
   #isSuperseded(key: string): boolean {
     const held = this.#ports.node.state.store.heldWithoutValue(key)
-    return held !== undefined && mayBeAgreed(held) && madeAtOf(held) > this.#first.announcedAt
+    return held?.isAgreed === true && madeAtOf(held) > this.#first.announcedAt
   }
 
   #writeBackOf(key: string, now: Now): DecidedChange {

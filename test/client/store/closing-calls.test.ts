@@ -91,10 +91,15 @@ describe.each<[string, () => Promise<Store & Elections>]>([
       return lease.ended
     })
     const lease = await began.promise
-    const wasKept = kv.update('a', () => led.then(() => Reflect.get(lease, 'isKept')))
+    const wasKept = kv.update('a', async () => {
+      await lease.ended
+      await new Promise(setImmediate)
+      return Reflect.get(lease, 'isKept')
+    })
+    const isKeptAfterLead = led.then(() => Reflect.get(lease, 'isKept'))
     await kv.close()
     expect(await wasKept).toBe(true)
-    expect(Reflect.get(lease, 'isKept')).toBe(false)
+    expect(await isKeptAfterLead).toBe(false)
   })
 
   it('completes no call after a lease is lost', async () => {

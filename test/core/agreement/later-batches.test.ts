@@ -1,6 +1,9 @@
 /** The values of an interrupted batch never replace part of a later one. */
 
 import { expect, it } from 'vitest'
+import { liveEntry } from '../../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import { formatOrigin } from '../../../src/core/model/origin.ts'
 import { ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { outcome } from './agreed-bench.ts'
 import {
@@ -55,4 +58,18 @@ it('`superseded`: keeps a later batch in a backup that lacks the values of the e
   restored.command({ kind: 'nameVoters', nodes: ['e'], isAgain: false })
   runHeartbeats(8, restored)
   expect(`${agreedPair(restored)} ${restored.read('z')}`).toBe('later new later')
+})
+
+it('`superseded` does not apply to a plain write of the previous release whose clock is ahead', () => {
+  const nodes = setUp()
+  const [, , , d] = nodes
+  const op = batch(d, put('x', 'new'), put('y', 'new'))
+  const origin = formatOrigin({ name: 'old', run: 1, birth: 0, random: 'aaaaaaaaaa' })
+  const plain = liveEntry('x', hlcFromUnixMs(d.wallMs + 200), origin, Buffer.from('plain'), 0)
+  for (const { replica, wallMs, monoMs } of nodes) {
+    replica.state.merge([plain], { wallMs, monoMs })
+    replica.coverage.noteWrite(origin, plain.time)
+  }
+  expect(finish(op, [d, ...nodes.slice(0, 3)])).toBe('')
+  expect(pairAt(d)).toBe('new new')
 })
