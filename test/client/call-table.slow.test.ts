@@ -124,6 +124,8 @@ const CALLS: Record<string, Call> = {
   ...ofHandle('set', { size: [], has: ['a'], values: [], valuesSync: [], add: ['a'], delete: ['a'] }),
   ...ofHandle('ranking', { size: [], score: ['a'], top: [], topSync: [], set: ['a', 5], add: ['a', 1], delete: ['a'] }),
   'a put in a batch': async (kv, o) => void (await kv.batch([{ type: 'put', key: 'k/a', value: 2, ...o }])),
+  'a check in a batch': async (kv, o) =>
+    void (await kv.batch([{ type: 'check', key: 'absent', ifVersion: null, ...o }], { agree: true })),
   'a del in a batch': async (kv, o) => void (await kv.batch([{ type: 'del', key: 'k/a', ...o }])),
   'a touch in a batch': async (kv, o) => void (await kv.batch([{ type: 'touch', key: 'k/a', ttl: 60_000, ...o }])),
   'an add in a batch': async (kv, o) => void (await kv.batch([{ type: 'add', key: 'fresh', by: 2, ...o }])),
@@ -175,7 +177,8 @@ describe.each(['embedded', 'client'])('%s', (kind) => {
     const quiet = vi.spyOn(console, 'warn').mockImplementation(() => {})
     atEnd(() => quiet.mockRestore())
     const { node: isolated, unseen } = await isolatedNode()
-    const node = call === 'update' ? await startVoter({ secret: SECRET }) : isolated
+    const needsVoter = call === 'update' || call === 'a check in a batch'
+    const node = needsVoter ? await startVoter({ secret: SECRET }) : isolated
     const kv = kind === 'client' ? startClient(node.url, { secret: SECRET, discover: false }) : node
     const run = CALLS[call] ?? expect.fail(`this test lacks ${call}`)
     const onError = vi.fn()
