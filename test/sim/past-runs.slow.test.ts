@@ -149,6 +149,7 @@ const RUNS: Readonly<Record<string, PastRun>> = {
       { kind: 'put', atMs: 2000, client: 'c4', key: 'k7', value: 'v41' },
       { kind: 'partition', atMs: 2100, forMs: 19_900, parts: [['n1', 'n2', 'n3'], ['n4']] },
       { kind: 'batch', atMs: 2200, client: 'c5', changes: [{ key: 'k7', ttlMs: 12_000 }] },
+      { kind: 'forget', atMs: 11_000, forMs: 0, node: 'n1', member: 'n4' },
       { kind: 'batch', atMs: 20_000, client: 'c4', changes: [{ key: 'k7', ttlMs: 19_720 }] },
     ],
   },
