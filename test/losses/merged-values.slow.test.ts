@@ -25,10 +25,12 @@ itTries('a counter expires in part, unless its lifetime is longer than the parti
     await trial.on('a').touch(key, { ttl: 600 * MINUTE_MS })
   }
   trial.skip(20 * MINUTE_MS)
+  // Where the counter has expired, this begins a new count, which replaces the 10.
+  for (const key of Object.keys(lifetimesMs)) await trial.on('b').counter(key).add(100)
   await trial.heal()
 
-  expect(await trial.agreed('short')).toBe(1)
-  expect(await trial.agreed('long')).toBe(11)
+  expect(await trial.agreed('short')).toBe(101)
+  expect(await trial.agreed('long')).toBe(111)
 })
 
 /** The expiry of such a map is kept in a marker. */
