@@ -52,6 +52,7 @@ describe('a scenario that is generated from the seed', () => {
     'wiped-leases',
     'lease-races',
     'lease-states',
+    'extended-expiries',
   ]
 
   it.each(DRAWN_BY_PROGRAM)('differs between seeds in what its program does: %s', async (name) => {
