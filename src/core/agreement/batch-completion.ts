@@ -109,7 +109,7 @@ export class BatchCompletion {
     else this.#apply(attempt, now)
   }
 
-  /** Ends the call. The batch goes on without it. */
+  /** Ends the call. The batch itself continues. */
   refuse({ code, reason }: Refusal): void {
     if (this.call !== undefined) this.#ports.node.effects.refuse(this.call.op, code, reason, true)
     this.call = undefined

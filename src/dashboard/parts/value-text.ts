@@ -12,7 +12,7 @@ export type ValueForm = 'json' | 'text' | 'bytes'
 
 const encoder = new TextEncoder()
 const PREVIEW_CHARS = 160
-/** An excerpt has so many bytes before and after a difference. */
+/** The number of bytes that an excerpt shows before and after a difference. */
 const EXCERPT_BYTES = 24
 
 /** A value in the editor. */
