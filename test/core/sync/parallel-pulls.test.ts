@@ -1,8 +1,8 @@
-/** The rule `once`: a node that pulls from several peers does not download the same writes twice. */
+/** A node that pulls from several peers does not download the same writes twice (the rule `once`), or keep them twice. */
 
-import { expect, it } from 'vitest'
-import { cluster } from '../clusters.ts'
-import { deliverAll, deliverOnce, linkAll, unlinkAll } from '../replica-bench.ts'
+import { describe, expect, it } from 'vitest'
+import { cluster, contentHash } from '../clusters.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, unlinkAll } from '../replica-bench.ts'
 
 const keysOf = (prefix: string): string[] => Array.from({ length: 30 }, (_, i) => `${prefix}${i}`)
 
@@ -40,4 +40,46 @@ it('a pull waits if its responder has meanwhile received the writes that another
   node.sent.push(...requests)
   deliverAll(node, slow, fast)
   expect([...keysOf('slow'), ...keysOf('fast')].filter((key) => node.read(key) === undefined)).toEqual([])
+})
+
+describe('a pull whose request is delayed until another peer has delivered the same writes', () => {
+  const replica = { pieceBytesMax: 100, pieceWindow: 2, pieceWindowMax: 2 }
+
+  /** Both peers have the same values and tombstones. Only `late` has `ownKeys`. */
+  function delayedPull(ownKeys: readonly string[]): { node: ReplicaBench; late: ReplicaBench } {
+    const [node, late, fast] = cluster(['node', 'late', 'fast'] as const, { replica })
+    for (const key of keysOf('value')) fast.write(key, 'v')
+    for (const key of keysOf('deleted')) fast.write(key)
+    fast.sync()
+    deliverAll(late, fast)
+    unlinkAll(node, late, fast)
+    for (const key of ownKeys) late.write(key, 'v')
+    late.sync()
+    late.sent = []
+    linkAll(node, late)
+    while (!node.bodies('pull').some(({ scope }) => scope === 'missing')) expect(deliverOnce(node, late)).toBe(true)
+    const requests = node.sent.splice(0)
+    linkAll(node, fast)
+    for (let tick = 0; contentHash(node) !== contentHash(fast); tick++) {
+      expect(tick).toBeLessThan(50)
+      node.advance(100)
+      deliverAll(node, fast)
+    }
+    node.sent.push(...requests)
+    return { node, late }
+  }
+
+  it('needs no memory for them', () => {
+    const { node, late } = delayedPull([])
+    const piecesBefore = node.replica.counters.piecesStaged ?? 0
+    while (deliverOnce(node, late)) expect(node.replica.memory.report.transferBytes).toBe(0)
+    expect(node.replica.counters.piecesStaged).toBeGreaterThan(piecesBefore)
+  })
+
+  it('still delivers the other writes, also to the log', () => {
+    const { node, late } = delayedPull(keysOf('own'))
+    deliverAll(node, late)
+    expect(contentHash(node)).toBe(contentHash(late))
+    expect(contentHash(ReplicaBench.ready('node', { replica, log: node.records }))).toBe(contentHash(late))
+  })
 })
