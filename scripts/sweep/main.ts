@@ -9,6 +9,7 @@ import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { KIND_TEXTS, kindOf } from '../../sim/history/checks.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { agreedBatches } from '../../sim/scenarios/agreed-batches.ts'
 import { brisk } from '../../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../../sim/soak/soak.ts'
 import { SoakTally } from '../../sim/soak/soak-tally.ts'
@@ -44,6 +45,7 @@ const withoutRecipes = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
 const fullRuns = new SoakTally()
 const briskRuns = new SoakTally()
+const batchRuns = new SoakTally()
 const recipeRuns = new SoakTally()
 const failures: string[] = []
 /** Counted check → its first finding, and the command that replays it. */
@@ -51,6 +53,7 @@ const examples = new Map<string, string>()
 
 function groupOf(target: Target): SoakTally {
   if (isRecipe(target)) return recipeRuns
+  if (target.scenario === agreedBatches.name) return batchRuns
   return target.scenario === brisk.name ? briskRuns : fullRuns
 }
 
@@ -125,6 +128,7 @@ say('\nClean-up and recovery after the last fault:')
 for (const line of total.waitLines()) say(`  ${line}`)
 judgeRates('full', fullRuns)
 judgeRates('brisk', briskRuns)
+judgeRates('batch', batchRuns)
 judgeRates('recipe', recipeRuns)
 say('\nAn example of each counted finding:')
 for (const [check, example] of examples) say(`${check}: ${example}`)

@@ -5,31 +5,35 @@ import { WAIT_PREFIX } from '../../sim/oracle/waits.ts'
 import type { SoakTally } from '../../sim/soak/soak-tally.ts'
 import type { Target } from './targets.ts'
 
-/** The runs of `brisk` and of the recipes are judged separately, because their shares differ between CI and a release. */
-export type Group = 'full' | 'brisk' | 'recipe'
+/**
+ * The runs of `brisk` and of the recipes are judged separately, because their shares differ between CI and a release. So
+ * are those of `agreed-batches`, which would otherwise use up much of the limit for `I32 versions`.
+ */
+export type Group = 'full' | 'brisk' | 'batch' | 'recipe'
 
 /**
  * The share of runs with a finding, plus the error of its measurement. Measure it again when the scenarios change, but
  * never to pass a slower product.
  */
 const RATES: Readonly<Record<string, Readonly<Partial<Record<Group, number>>>>> = {
-  'I3 wait': { full: 0.05, brisk: 0.105 },
+  'I3 wait': { full: 0.05, brisk: 0.105, batch: 0.004 },
   'I3 wait of the core': { full: 0.008, brisk: 0.06 },
   'I10 repeats': { full: 0.003, brisk: 0.003 },
   'I11 verdicts': { full: 0.001, brisk: 0.001 },
-  'I12 wait': { full: 0.095, brisk: 0.046 },
+  'I12 wait': { full: 0.095, brisk: 0.046, batch: 0.003 },
   'I13 failing disks': { full: 0.003, brisk: 0.003 },
   I14: { full: 0.035, brisk: 0.04, recipe: 0.035 },
-  'I14 bytes': { full: 0.06, brisk: 0.057 },
-  'I14 messages': { full: 0.022, brisk: 0.067 },
-  'I29 wait for reads': { full: 0.065, brisk: 0.014 },
-  'I29 wait for a lease': { full: 0.007, brisk: 0.034 },
+  'I14 bytes': { full: 0.06, brisk: 0.057, batch: 0.055 },
+  'I14 messages': { full: 0.022, brisk: 0.067, batch: 0.007 },
+  'I29 wait for reads': { full: 0.065, brisk: 0.014, batch: 0.074 },
+  'I29 wait for a lease': { full: 0.007, brisk: 0.034, batch: 0.016 },
   'I30 wait': { full: 0.007, brisk: 0.014 },
-  'I32 versions': { full: 0.008, brisk: 0.003 },
+  // A simulated voter remembers the ranges of 3 keys instead of 20,000, so each batch makes it forget an interrupted one.
+  'I32 versions': { full: 0.008, brisk: 0.003, batch: 0.13 },
   'I34 delay': { full: 0.0025, brisk: 0.003 },
   'I45 wait for members': { full: 0.002, brisk: 0.014 },
   'I45 wait for staleness': { full: 0.002, brisk: 0.014 },
-  'I45 wait for a stop': { full: 0.0045, brisk: 0.014 },
+  'I45 wait for a stop': { full: 0.0045, brisk: 0.014, batch: 0.001 },
   'I45 wait for a restart': { full: 0.013, brisk: 0.034 },
   'I46 relapses': { full: 0.008, brisk: 0.02 },
   'I47 wait': { full: 0.002, brisk: 0.014 },
