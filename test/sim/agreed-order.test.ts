@@ -1,87 +1,14 @@
 /** I32 accepts the histories in which each agreed batch takes effect whole or not at all, and rejects torn ones. */
 
 import { describe, expect, it } from 'vitest'
-import type { Call, CallEnd } from '../../sim/checkers/values/agreed-history.ts'
-import { checkOrder, keyGroupsOf } from '../../sim/checkers/values/agreed-order.ts'
 import { BlockedKeys } from '../../sim/checkers/values/blocked-keys.ts'
-import type { SimNode } from '../../sim/cluster/sim-node.ts'
 import { UndecidedCheck } from '../../sim/history/violation.ts'
-import { Ledger } from '../../sim/oracle/ledger.ts'
 import { UserVerdicts } from '../../sim/program/user-verdicts.ts'
 import { scenarioPlan } from '../../sim/scenarios/index.ts'
-import { SIM_EPOCH_MS } from '../../sim/time/world.ts'
-import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
-import type { Change } from '../../src/core/model/write-request.ts'
-
-const ORIGIN = 'n1/1/0/aaaaaaaaaa'
-const I32 = { id: 'I32', rule: '' }
-
-/** An empty text stands for a missing key. */
-interface Part {
-  readonly reads?: string
-  /** The condition. Without `writes`, the part is a check. */
-  readonly expects?: string
-  readonly writes?: string
-  readonly ttlMs?: number
-  /** The call has failed, and has named this key. */
-  readonly isChanged?: true
-  /** The coordinator has not made this write. */
-  readonly isUnwritten?: true
-}
-
-/** Times are both event numbers and ms. A call without an end has an unknown outcome. */
-type Line = readonly [times: readonly [begin: number, end?: number], parts: Readonly<Record<string, Part>>]
-
-function check(lines: readonly Line[], detoursMax = 1_000): void {
-  const entries: Entry[] = []
-  const byKey = new Map<string, Call[]>()
-  const changeOf = (key: string, { expects, writes, ttlMs }: Part): Change => {
-    const expected = entries.find((entry) => entry.key === key && String(entry.value) === expects)
-    const ifVersion = expects === '' ? null : expected
-    if (writes === undefined) return { kind: 'check', key, ifVersion }
-    return writes === ''
-      ? { kind: 'delete', key, ifVersion }
-      : { kind: 'put', key, ifVersion, ttlMs, value: Buffer.from(writes) }
-  }
-  for (const [[begin, at], parts] of lines) {
-    const hasFailed = Object.values(parts).some(({ isChanged }) => isChanged)
-    const batch = Object.keys(parts).length > 1 ? begin : undefined
-    for (const [key, part] of Object.entries(parts)) {
-      const change = part.reads === undefined ? changeOf(key, part) : undefined
-      const outcome = part.isChanged ? 'changed' : hasFailed ? 'failed' : 'done'
-      const call: Call = { node: 'n1', change, batch, begin, beginMs: begin }
-      if (at !== undefined) call.end = endAt(at, outcome, part.reads ?? '')
-      byKey.getOrInsert(key, []).push(call)
-      if (part.writes === undefined || hasFailed || part.isUnwritten) continue
-      const time = entries.length + 1
-      entries.push(
-        part.writes === '' ? tombstone(key, time, ORIGIN) : liveEntry(key, time, ORIGIN, Buffer.from(part.writes)),
-      )
-    }
-  }
-  const ledger = new Ledger()
-  const record = { kind: 'write', origin: ORIGIN, upTo: entries.length, entries } as const
-  ledger.stepped({ name: 'n1' } as SimNode, { kind: 'turn' }, [{ kind: 'append', index: 0, record }], 0)
-  checkOrder(keyGroupsOf(byKey), { checker: I32, ledger, detoursMax, lateWritesOf: () => [] })
-}
-
-function endAt(at: number, outcome: CallEnd['outcome'], found: string): CallEnd {
-  const unixMs = SIM_EPOCH_MS + at
-  return {
-    at,
-    atMs: at,
-    outcome,
-    found,
-    nodeUnixMs: unixMs,
-    fastestUnixMs: unixMs,
-    writeCount: 0,
-    lacksExpected: false,
-  }
-}
+import { check, I32, type Line, read } from './agreed-histories.ts'
 
 const OPENING: Line = [[1, 2], { x: { writes: 'x0' }, y: { writes: 'y0' } }]
 const TRANSFER = { x: { expects: 'x0', writes: 'x1' }, y: { expects: 'y0', writes: 'y1' } }
-const read = (begin: number, key: string, reads: string): Line => [[begin, begin + 1], { [key]: { reads } }]
 
 describe('after x0 and y0 were written', () => {
   it.each<[string, ...Line[]]>([
@@ -194,11 +121,11 @@ describe('a search that gives up', () => {
   const tooHard = [...puts, read(21, 'x', 'x1'), read(23, 'y', 'y2')]
 
   it('is reported', () => {
-    expect(() => check(tooHard, 10)).toThrow(UndecidedCheck)
+    expect(() => check(tooHard, { detoursMax: 10 })).toThrow(UndecidedCheck)
   })
 
   it('hides no violation on other keys', () => {
-    expect(() => check([...tooHard, read(30, 'z', 'never written')], 10)).toThrow(/of z fit no order/)
+    expect(() => check([...tooHard, read(30, 'z', 'never written')], { detoursMax: 10 })).toThrow(/of z fit no order/)
   })
 
   it('becomes a warning for the program of a user', () => {
