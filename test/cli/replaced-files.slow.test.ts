@@ -28,7 +28,7 @@ describe.each([
   ['backup', (file: string) => ['backup', file, '--force']],
   ['export', (file: string) => ['export', '--out', file, '--force']],
 ])('%s', (_, words) => {
-  const write = (file: string, { url }: HearsayNode) => run([...words(file), '--url', url])
+  const write = (file: string, { url }: Pick<HearsayNode, 'url'>) => run([...words(file), '--url', url])
 
   it('keeps a larger file if the node has no keys and has not reached its cluster', async () => {
     const file = goodFile()
@@ -36,12 +36,30 @@ describe.each([
     expect(readFileSync(file, 'utf8')).toBe(GOOD)
   })
 
-  it('only warns if that node writes a new file, or has keys', async () => {
+  it('keeps it although a program has written to that node', async () => {
+    const node = await strayNode()
+    await node.put('heartbeat', 1)
+    const file = goodFile()
+    expect(await write(file, node)).toEqual(ends(4, 'was not replaced, because a began with an empty store'))
+    expect(readFileSync(file, 'utf8')).toBe(GOOD)
+  })
+
+  it('keeps a larger file while the node catches up', async () => {
+    const { host, url } = await startStandaloneNode()
+    const status = { ...host.status(), keys: 1, awaitedMembers: ['n2'] }
+    host.status = () => status
+    const file = goodFile()
+    expect(await write(file, { url })).toEqual(ends(4, 'is still catching up with n2'))
+    expect(readFileSync(file, 'utf8')).toBe(GOOD)
+  })
+
+  it('only warns if the file of a node that has not reached its cluster is new, or does not shrink', async () => {
     const node = await strayNode()
     const warns = ends(0, 'may be incomplete, because a has not reached its cluster')
-    expect(await write(join(newFolder(), 'new'), node)).toEqual(warns)
-    await node.put('k', 1)
-    expect(await write(goodFile(), node)).toEqual(warns)
+    const file = join(newFolder(), 'new')
+    expect(await write(file, node)).toEqual(warns)
+    await node.put('größe', 1)
+    for (const _ of ['larger', 'the same']) expect(await write(file, node)).toEqual(warns)
   })
 
   it('empties the file of a drained node whose only seed has left the cluster', async () => {

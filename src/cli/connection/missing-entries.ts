@@ -41,12 +41,22 @@ export function whyIncomplete(status: StatusReport): string | undefined {
 }
 
 /**
- * Called before a smaller file replaces `path`. An empty result alone is no reason to refuse, because a queue may have
- * drained.
+ * Called before a smaller file replaces `path`. A small or empty result alone is no reason to refuse, because a queue may
+ * have drained.
  */
-export function refuseIfStray(status: StatusReport, path: string): void {
-  if (status.keys > 0 || !isStray(status)) return
-  const why = `${status.name} has no keys and has not reached its cluster`
-  const advice = 'check its data folder and its seeds, or write to a new file'
-  throw new HearsayError('ERR_NOT_READY', `${path} was not replaced, because ${why}; ${advice}`)
+export function refuseIfUnfilled(status: StatusReport, path: string): void {
+  const why = whyUnfilled(status)
+  if (why === undefined) return
+  const message = `${path} was not replaced, because ${status.name} ${why}, or write to a new file`
+  throw new HearsayError('ERR_NOT_READY', message)
+}
+
+/** Why the node may never have received the data of its cluster, and what to do. Its programs may have written keys already. */
+function whyUnfilled(status: StatusReport): string | undefined {
+  const { keys, unmetSeeds, awaitedMembers } = status
+  const advice = 'check its data folder and its seeds'
+  if (keys === 0 && isStray(status)) return `has no keys and has not reached its cluster; ${advice}`
+  if (unmetSeeds !== undefined) return `began with an empty store and has not reached its cluster; ${advice}`
+  if (awaitedMembers.length === 0) return undefined
+  return `is still catching up with ${namesOrCount(awaitedMembers)}; wait until it is ready`
 }
