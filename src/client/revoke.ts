@@ -8,6 +8,8 @@ import type { Flexible } from './calls/flexible.ts'
 import { warnOnce } from './calls/warnings.ts'
 import type { Store, WriteOptions } from './store/store.ts'
 
+const TOKEN_TEXT = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/
+
 /** The result of `revoke`. */
 export interface Revocation {
   /**
@@ -27,10 +29,24 @@ export function latestMsOf({ nowMs, offsetsMs }: StatusReport): number {
 /** Throws `ERR_INVALID_ARGUMENT`. A name is never corrected: `shop/` with a missing user must not revoke all users. */
 export function checkTokenName(name: unknown): void {
   if (!isTokenName(name)) throw invalidArgument('the name of a token has 1 to 256 characters')
-  if (/^eyJ[\w-]+\.[\w-]+\.[\w-]+$/.test(name))
-    warnOnce('revoke got a token, which stays valid: pass the name that it was created with')
-  else if (/^[\s/]|[\s/]$|[*,]/.test(name))
-    warnOnce('revoke takes one literal name, not a prefix, a pattern or a list: shop also revokes shop/ada')
+}
+
+/**
+ * Whether the caller has most likely passed a pattern, a prefix or a token, so that the intended tokens stay valid. The
+ * call must then fail, but only after it has revoked the literal name: a user who chooses such a name must not escape.
+ */
+export function missesItsAim(name: string): boolean {
+  return /[*/]$/.test(name) || TOKEN_TEXT.test(name)
+}
+
+/** Called after the revocation. Throws `ERR_INVALID_ARGUMENT` if it `missesItsAim`, and warns about other odd names. */
+export function checkAim(name: string): void {
+  if (TOKEN_TEXT.test(name))
+    throw invalidArgument('revoke got a token, which stays valid: pass the name that it was created with')
+  const rule = 'revoke takes one literal name, not a prefix, a pattern or a list: shop also revokes shop/ada'
+  if (missesItsAim(name))
+    throw invalidArgument(`only tokens named ${JSON.stringify(name)} are revoked, because ${rule}`)
+  if (/^[\s/]|\s$|[*,]/.test(name)) warnOnce(rule)
 }
 
 /**

@@ -32,14 +32,18 @@ describe('a revocation', () => {
     expect(await node.get(REVOCATION)).toBe(Math.max(5, value))
   })
 
-  it.each(['shop/', 'shop/*', 'shop '])('of "%s" suggests the likely name, and does not revoke it', async (name) => {
-    expect(await run(['revoke', name], { env })).toEqual(ends(0, '`hearsay revoke shop`'))
-    expect(await node.has(REVOCATION)).toBe(false)
+  it.each([
+    ['shop/', 2],
+    ['shop/*', 2],
+    ['shop ', 0],
+  ])('of "%s" covers only that name, suggests the likely one, and exits with %d', async (name, code) => {
+    expect(await run(['revoke', name], { env })).toEqual(ends(code, '`hearsay revoke shop`'))
+    expect(await node.keys('hearsay/revoked/').toArray()).toEqual([`hearsay/revoked/${name}`])
   })
 
-  it('of a list or of the text of a token gets a warning', async () => {
+  it('of the text of a token fails, and one of a list gets a warning', async () => {
     const { stdout } = await run(['token', '--name', 'a', '--admin'], { env: { HEARSAY_SECRET: S } })
-    expect((await run(['revoke', stdout.trim()], { env })).stderr).toMatch(/stays valid/)
+    expect(await run(['revoke', stdout.trim()], { env })).toEqual(ends(2, 'stays valid'))
     expect(await run(['revoke', 'ada,bob'], { env })).toEqual(ends(0, 'nor a list'))
   })
 })

@@ -108,7 +108,15 @@ it.each(['a node', 'a client'])('%s revokes the tokens of a name, and can issue 
   expect(await again.get('shop/a')).toBe(1)
 })
 
-it.each(['shop/', 'shop/*', 'ada,bob', 'eyJh.eyJz.c2ln'])('warns that revoking %s misses its aim', async (name) => {
+it.each(['shop/', 'shop/*', '*', 'eyJh.eyJz.c2ln'])('revoking %s fails, but covers that literal name', async (name) => {
+  const { node } = await shop()
+  const literal = startClient(node.url, { token: await node.token({ name, read: 'shop/' }) })
+  await literal.get('shop/a')
+  await expect(node.revoke(name)).rejects.toMatchObject({ code: 'ERR_INVALID_ARGUMENT' })
+  await expect(literal.get('shop/a')).rejects.toMatchObject(NOT_ALLOWED)
+})
+
+it.each(['ada,bob', 'shop ', 'a*b'])('only warns about revoking "%s", which may be a real name', async (name) => {
   const { node } = await shop()
   forgetWarnings()
   using emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

@@ -5,7 +5,8 @@
 
 import { REVOKED_PREFIX } from '../../access/revocation.ts'
 import { AHEAD_SECONDS_MAX, claimsOf, isTokenName } from '../../access/token.ts'
-import { latestMsOf, revokeTokens } from '../../client/revoke.ts'
+import { latestMsOf, missesItsAim, revokeTokens } from '../../client/revoke.ts'
+import { invalidArgument } from '../../core/errors.ts'
 import { quoteWord, urlFlag } from '../../diagnosis/advised-commands.ts'
 import { duration, moment } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
@@ -18,7 +19,7 @@ export const revoke: Verb = defineVerb({
   name: 'revoke',
   summary: 'Revoke the tokens of a name.',
   details:
-    'Revokes all existing tokens of NAME and of the names under it, and closes their connections. To allow for clock differences, it also revokes tokens that `hearsay token` creates within the next minute, so use another name for a token that you need immediately. Tokens created later are valid, so also stop whatever issues them. A partitioned node learns of the revocation when it reconnects. The command writes the key hearsay/revoked/NAME, and needs the secret or a token with the right `admin`.',
+    'Revokes all existing tokens of NAME and of the names under it, and closes their connections. To allow for clock differences, it also revokes tokens that `hearsay token` creates within the next minute, so use another name for a token that you need immediately. Tokens created later are valid, so also stop whatever issues them. NAME is not a pattern: if it ends in * or /, the command revokes only that literal name, and exits with code 2. A partitioned node learns of the revocation when it reconnects. The command writes the key hearsay/revoked/NAME, and needs the secret or a token with the right `admin`.',
   operands: [{ name: 'NAME', describe: 'name of the tokens; revoking shop also revokes shop/ada' }],
   flags: { ...YES_FLAG, ...ACK_FLAG, ...CLIENT_FLAGS },
   examples: [
@@ -35,6 +36,7 @@ export const revoke: Verb = defineVerb({
     const status = await client.admin.status()
     const aheadMs = Date.now() - latestMsOf(status)
     const { validFromMs, acks } = await revokeTokens(client, name, status, { ack })
+    if (missesItsAim(name)) throw invalidArgument('the tokens that you probably mean are still valid')
     const words = [`revoked ${plain(name)}`, ...ackLines(ack, acks)].join(', ')
     await io.result({ revoked: name, validFrom: validFromMs, acks: ack && acks }, words)
     if (aheadMs > AHEAD_SECONDS_MAX * 1_000) io.warn(fastClockWarning(REVOKED_PREFIX + name, aheadMs))
