@@ -33,7 +33,9 @@ it('lists each key and each folder once, in any number of pages', async () => {
         expect(new Set(found.map((item) => item.name))).toEqual(expected)
         expect(found.length).toBe(expected.size)
         const folders = found.filter(({ isFolder }) => isFolder)
-        expect(await listFolders(store, prefix, undefined, limit)).toEqual(folders.slice(0, limit))
+        const searched = await listFolders(store, prefix, undefined, limit)
+        expect(searched.folders).toEqual(folders.slice(0, limit))
+        if (folders.length !== limit) expect(searched.mayHaveMore).toBe(folders.length > limit)
       }
     }),
     { numRuns: 30 },

@@ -20,6 +20,12 @@ export interface Level {
   readonly next: LevelCursor
 }
 
+export interface Folders {
+  readonly folders: readonly LevelItem[]
+  /** Whether the search has ended early, so that further folders may exist. */
+  readonly mayHaveMore: boolean
+}
+
 const PAGE_KEYS = 100
 /** The search for folders ends after this many keys, so that a huge flat store is not scanned again and again. */
 const FOLDER_SEARCH_KEYS_MAX = 100_000
@@ -54,7 +60,7 @@ export async function listFolders(
   from: LevelCursor,
   limit: number,
   signal?: AbortSignal,
-): Promise<readonly LevelItem[]> {
+): Promise<Folders> {
   const folders: LevelItem[] = []
   let cursor = from
   let pageKeys = PAGE_KEYS
@@ -62,14 +68,14 @@ export async function listFolders(
     const keys = await store.keys({ prefix, ...cursor, limit: pageKeys, signal }).toArray()
     const names = keys.map((key) => key.slice(0, key.indexOf('/', prefix.length) + 1))
     for (const name of new Set(names)) if (name !== '') folders.push({ name, isFolder: true })
-    if (keys.length < pageKeys) break
+    if (keys.length < pageKeys) return { folders: folders.slice(0, limit), mayHaveMore: folders.length > limit }
     read += keys.length
     const lastFolder = names.at(-1)
     cursor = lastFolder ? afterFolder(lastFolder) : { gt: keys.at(-1) ?? '' }
     // Long runs of keys need few requests, and the keys of a large folder are not read.
     pageKeys = lastFolder ? PAGE_KEYS : 2 * pageKeys
   }
-  return folders.slice(0, limit)
+  return { folders: folders.slice(0, limit), mayHaveMore: true }
 }
 
 /** The first key that can follow those of a folder: `0` comes right after the slash. */

@@ -8,7 +8,7 @@ import { type KeysRoute, keysLink } from '../parts/route.ts'
 import { SafeText } from '../parts/table.tsx'
 import { Access, useNodeRead } from '../parts/use-client.ts'
 import { isOld, type Polled, type Read } from '../parts/use-polled.ts'
-import { type LevelCursor, type LevelItem, listFolders, listLevel } from './key-level.ts'
+import { type Folders, type LevelCursor, type LevelItem, listFolders, listLevel } from './key-level.ts'
 
 const PAGE_ITEMS = 100
 /** Folders whose pages are kept. */
@@ -30,7 +30,7 @@ interface KeyListProps extends KeysRoute {
 
 export function KeyList(props: KeyListProps): JSX.Element {
   const { prefix, selected } = props
-  const { starts, setStarts, items, next, total, polled, refresh } = useFolder(props)
+  const { starts, setStarts, items, next, mayHideFolders, total, polled, refresh } = useFolder(props)
   const { node } = useContext(Access)
   const summary = useRef<HTMLParagraphElement>(null)
   const list = useRef<HTMLDivElement>(null)
@@ -57,6 +57,7 @@ export function KeyList(props: KeyListProps): JSX.Element {
         </button>
       </p>
       <Freshness of={polled} doing="list these keys" />
+      {mayHideFolders && <p class="quiet">Later pages may have more folders. To find one, search for its name.</p>}
       <Items items={items ?? []} prefix={prefix} selected={selected} />
       <p class="buttons">
         {starts.length > 1 && (
@@ -110,11 +111,12 @@ function useFolder({ prefix, writes, pages }: KeyListProps) {
   const { items: own = [], next } = level.answer ?? {}
   const ownFolders = own.filter(({ isFolder }) => isFolder)
   // Each page also shows the folders that follow it, so that thousands of keys cannot bury them.
-  const readLater: Read<readonly LevelItem[]> =
+  const readLater: Read<Folders> =
     next && (({ signal }) => listFolders(client, prefix, next, PAGE_ITEMS - ownFolders.length, signal))
   const later = useNodeRead(readLater, { ...options, question: [start] })
   const ownNames = new Set(ownFolders.map(({ name }) => name))
-  const laterFolders = next === undefined ? [] : (later.answer ?? []).filter(({ name }) => !ownNames.has(name))
+  const found = next === undefined ? undefined : later.answer
+  const laterFolders = (found?.folders ?? []).filter(({ name }) => !ownNames.has(name))
   const sorted = [...ownFolders, ...laterFolders, ...own.filter(({ isFolder }) => !isFolder)]
   const items = level.answer === undefined ? pages.get(prefix)?.items : sorted
   useEffect(() => {
@@ -124,5 +126,7 @@ function useFolder({ prefix, writes, pages }: KeyListProps) {
   })
   const reads: readonly Polled<unknown>[] = next === undefined ? [level, total] : [level, total, later]
   const polled = reads.find(isOld) ?? level
-  return { starts, setStarts, items, next, total: total.answer, polled, refresh: () => setRefreshes(refreshes + 1) }
+  const refresh = (): void => setRefreshes(refreshes + 1)
+  const mayHideFolders = found?.mayHaveMore === true
+  return { starts, setStarts, items, next, mayHideFolders, total: total.answer, polled, refresh }
 }
