@@ -13,6 +13,7 @@ import type { CallOptions } from '../client/calls/call-options.ts'
 import { skipping } from '../client/codecs/value-decoder.ts'
 import { withAckWait } from '../client/store/ack-wait.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
+import { conditionIfAny } from '../client/store/consistency-options.ts'
 import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'
 import type { FoundEntry, StoreParts } from '../client/store/store-parts.ts'
 import type { HearsayError } from '../core/errors.ts'
@@ -180,7 +181,7 @@ export class StoredSessions {
   async #extend(id: string, session: Session, loaded: Lifetime, ifVersion?: Version): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
-    const touched = await repeatIfUnknown(() => this.#store.touch(key, { ...options, ifVersion }))
+    const touched = await repeatIfUnknown(() => this.#store.touch(key, { ...options, ...conditionIfAny(ifVersion) }))
     // A put may replace a change that this node has not seen yet, so only a longer `maxAge` justifies one.
     if (touched === undefined || !hasLongerMaxAge(session, loaded)) return
     const found = await this.find(id)
@@ -243,7 +244,8 @@ export class StoredSessions {
   }
 
   #put(id: string, session: Session, ifVersion?: Version): BatchOperation {
-    return { type: 'put', key: LIVE + this.#keyOf(id), value: { id, session }, ttl: this.#ttlOf(session), ifVersion }
+    const key = LIVE + this.#keyOf(id)
+    return { type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ...conditionIfAny(ifVersion) }
   }
 
   /**

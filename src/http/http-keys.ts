@@ -226,8 +226,8 @@ async function writeConditionally(
       throw versionChanged()
     }
     try {
-      const ifVersion = conditions.length > 0 ? (version ?? null) : undefined
-      return await write({ ack, agree, ifVersion }, version !== undefined)
+      const condition = conditions.length > 0 ? { ifVersion: version ?? null } : {}
+      return await write({ ack, agree, ...condition }, version !== undefined)
     } catch (error) {
       // A condition such as `If-Match: *` may hold for the new version too.
       if (!agree || !(error instanceof HearsayError) || error.code !== 'ERR_VERSION_CHANGED') throw error

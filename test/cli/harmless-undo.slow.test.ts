@@ -309,7 +309,7 @@ it('a restored counter replaces only the version that the user has seen', async 
   const ifAbsent = replacement('stock', total, { ifVersion: null }).flat()
   await expect(store.batch(ifAbsent)).rejects.toMatchObject({ code: 'ERR_VERSION_CHANGED' })
   const seen = await node.getEntry('stock')
-  await store.batch(replacement('stock', total, { ifVersion: seen?.version }).flat())
+  await store.batch(replacement('stock', total, { ifVersion: seen?.version ?? null }).flat())
   expect(await node.counter('stock').get()).toBe(50)
 })
 

@@ -206,5 +206,9 @@ describe.each(['embedded', 'client'])('%s', (kind) => {
         expect.soft(outcome, name).not.toEqual(plain)
       else expect.soft(outcome, name).toEqual(plain)
     }
+    const { outcome: withoutVersion } = await observe({ ifVersion: undefined })
+    const refusal = { result: 'ERR_INVALID_ARGUMENT', contents: untouched }
+    if (options.get('ifVersion') === 'used') expect(withoutVersion).toMatchObject(refusal)
+    else expect(withoutVersion).toEqual(plain)
   })
 })

@@ -106,7 +106,7 @@ export function checkCall<O extends CallOptions | undefined>(rules: CallRules, g
   return options
 }
 
-/** Warns, or throws `ERR_INVALID_ARGUMENT`. An option with the value `undefined` counts as absent. */
+/** Warns, or throws `ERR_INVALID_ARGUMENT`. An option with the value `undefined` counts as absent, except a condition. */
 export function checkOptions(rules: CallRules, options: unknown, key?: string): void {
   if (options === undefined) return
   if (typeof options !== 'object' || options === null) {
@@ -120,8 +120,16 @@ export function checkOptions(rules: CallRules, options: unknown, key?: string): 
     isEmpty = false
     const rule = listed ?? rules.otherName
     if (typeof rule !== 'string') objectTo(rules, rule, name, options, key)
+    else if (name === 'ifVersion' && rule === 'used') checkConditionIsSet(rules, options)
   }
   if (isEmpty && tagOf(options) !== 'Object') checkSubstitute(rules, rules.foreignObject, options)
+}
+
+/** Without its condition, a write with `ifVersion: entry?.version` would replace a key that was created meanwhile. */
+function checkConditionIsSet({ call }: CallRules, { ifVersion }: { readonly ifVersion?: unknown }): void {
+  if (ifVersion !== undefined) return
+  const advice = 'write `entry?.version ?? null` for a key that may be missing, or omit the option for no condition'
+  throw invalidArgument(`the ifVersion of ${call} is undefined: ${advice}`)
 }
 
 function objectTo(rules: CallRules, rule: Objection, name: string, options: object, key: string | undefined): void {

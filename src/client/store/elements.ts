@@ -7,7 +7,7 @@ import { toElement, typeOf } from '../../core/model/hidden-key.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { ElementPut, Operation } from './batch-operations.ts'
-import type { BatchDelete, BatchTouch, Store } from './store.ts'
+import type { BatchTouch, PutOptions, Store } from './store.ts'
 
 /** Maps each element to its content, which is empty for the members of a set. */
 export type Elements = ReadonlyMap<string, Content>
@@ -56,12 +56,12 @@ const PARTIAL_TTL_MS_MIN = 3_600_000
 export function replacement(
   key: string,
   elements: Elements,
-  { ttl, ifVersion }: { readonly ttl?: number | undefined; readonly ifVersion?: BatchDelete['ifVersion'] },
+  { ttl, ...condition }: Pick<PutOptions, 'ttl' | 'ifVersion'>,
 ): readonly (readonly Operation[])[] {
   const total = elements.get('')
   if (total !== undefined) {
     // The total is put, because the increments of two concurrent imports would add up. Adding 0 makes it a counter.
-    const setTotal: Operation = { type: 'put', key, value: RAW_CONTENT.encode(total), ttl, ifVersion }
+    const setTotal: Operation = { type: 'put', key, value: RAW_CONTENT.encode(total), ttl, ...condition }
     return [[setTotal, { type: 'put', key, value: NO_BYTES, element: '', by: 0 }]]
   }
   const puts = Array.from(elements, ([element, content]): ElementPut<Uint8Array> => {
@@ -70,7 +70,7 @@ export function replacement(
     const by = typeof content === 'number' && typeOf(element) !== 'ranking' ? content : undefined
     return { type: 'put', key, value: by === undefined ? RAW_CONTENT.encode(content) : NO_BYTES, element, by }
   })
-  const operations: readonly Operation[] = [{ type: 'del', key, ifVersion }, ...puts]
+  const operations: readonly Operation[] = [{ type: 'del', key, ...condition }, ...puts]
   if (ttl === undefined) return inBatches(operations)
   const expiry: BatchTouch = { type: 'touch', key, ttl }
   const batches = inBatches([...operations, expiry])

@@ -57,13 +57,13 @@ export interface BatchOptions extends WriteOptions, AgreeOptions {}
 export interface DeleteOptions extends WriteOptions, AgreeOptions {
   /**
    * The node applies the write only if this is its current version of the key, or with `null`, only if the key has no
-   * value. Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing. `undefined` means no
-   * condition, so for a key that may be missing, write `ifVersion: entry?.version ?? null`.
+   * value. Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing. For a key that may be missing,
+   * write `ifVersion: entry?.version ?? null`, because `undefined` is refused with `ERR_INVALID_ARGUMENT`.
    *
    * Without `agree`, another node may accept another write at the same time, and the later write wins. The check then
    * protects against an outdated page in a browser, but not against concurrent writers on other nodes.
    */
-  readonly ifVersion?: Version | null | undefined
+  readonly ifVersion?: Version | null
 }
 
 /** Options of `deletePrefix`. The bounds are whole keys, as in a scan. One that is present must not be `undefined`. */

@@ -83,7 +83,7 @@ export async function saveDraft(
   const ifVersion = current?.version ?? null
   if (draft.value === undefined || !changesValue(draft)) {
     if (typedTtl === undefined) return false
-    const touched = await client.touch(key, { ttl: typedTtl, ifVersion: current?.merged ? undefined : ifVersion })
+    const touched = await client.touch(key, current?.merged ? { ttl: typedTtl } : { ttl: typedTtl, ifVersion })
     if (touched === undefined) throw invalidArgument('it has no value any more')
     return true
   }

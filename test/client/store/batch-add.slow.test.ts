@@ -89,7 +89,7 @@ describe.each(['embedded', 'client'])('an add in a batch, %s', (kind) => {
   it.each(['its own', "a neighbour's"])('depends on %s ifVersion', async (whose) => {
     const kv = await open()
     await kv.counter('stock').add(5)
-    const ifVersion = (await kv.getEntry('stock'))?.version
+    const ifVersion = (await kv.getEntry('stock'))?.version ?? null
     const batch = whose === 'its own' ? [SALE, { ...TAKE, ifVersion }] : [TAKE, { ...SALE, ifVersion: null }]
     await kv.batch(batch)
     await expect(kv.batch(batch)).rejects.toMatchObject({ code: 'ERR_VERSION_CHANGED' })

@@ -8,7 +8,7 @@ import { hideWarnings } from '../../support/warnings.ts'
 
 const CHANGED = { code: 'ERR_VERSION_CHANGED' }
 const FREE = { ifVersion: null }
-const put = (key: string, ifVersion?: unknown) => ({ type: 'put', key, value: 'new', ifVersion })
+const put = (key: string, condition?: object) => ({ type: 'put', key, value: 'new', ...condition })
 
 hideWarnings()
 
@@ -24,7 +24,7 @@ it('refuses an agreed batch whose own condition contradicts those of its operati
   const kv: any = await startVoter()
   const stale = await kv.put('a', 1, { agree: true })
   const current = await kv.put('a', 2, { agree: true })
-  const batch = kv.batch([put('a', current)], { agree: true, ifVersion: stale })
+  const batch = kv.batch([put('a', { ifVersion: current })], { agree: true, ifVersion: stale })
   await expect(batch).rejects.toMatchObject({ code: 'ERR_INVALID_ARGUMENT' })
 })
 
@@ -42,6 +42,21 @@ describe.each<[string, () => Promise<any>]>([
   ['a node', () => startNode()],
   ['a client', async () => startClient((await startNode()).url)],
 ])('%s', (_, open) => {
+  it.each<[string, (kv: any, condition: object) => Promise<unknown>]>([
+    ['put', (kv, condition) => kv.put('a', 'new', condition)],
+    ['an agreed put', (kv, condition) => kv.put('a', 'new', { agree: true, ...condition })],
+    ['delete', (kv, condition) => kv.delete('a', condition)],
+    ['a batch', (kv, condition) => kv.batch([put('a')], condition)],
+    ['an operation', (kv, condition) => kv.batch([put('a', condition)])],
+    ['the operation of a sub-store', (kv, condition) => kv.batch([kv.sub('').operation(put('a', condition))])],
+  ])('refuses the version of a missing entry in %s', async (_, write) => {
+    const kv = await open()
+    const entry = await kv.getEntry('a')
+    await kv.put('a', 'created meanwhile')
+    await expect(write(kv, { ifVersion: entry?.version })).rejects.toThrow(/is undefined.+\?\? null.+omit the option/)
+    expect(await kv.get('a')).toBe('created meanwhile')
+  })
+
   it('claims a field that was deleted', async () => {
     const seats = (await open()).map('seats')
     await Promise.all([seats.set('1', 'ada'), seats.set('2', 'bob'), seats.delete('1'), seats.set('1', 'cy', FREE)])
@@ -78,12 +93,12 @@ describe.each<[string, () => Promise<any>]>([
     const kv = await open()
     const stale = await kv.put('a', 0)
     const current = await kv.put('a', 1)
-    await expect(kv.batch([put('a', current)], { ifVersion: stale })).rejects.toMatchObject(CHANGED)
+    await expect(kv.batch([put('a', { ifVersion: current })], { ifVersion: stale })).rejects.toMatchObject(CHANGED)
   })
 
   it('checks each of two operations that name the same version', async () => {
     const kv = await open()
-    const version = await kv.put('a', 0)
-    await expect(kv.batch([put('a', version), put('b', version)])).rejects.toMatchObject(CHANGED)
+    const condition = { ifVersion: await kv.put('a', 0) }
+    await expect(kv.batch([put('a', condition), put('b', condition)])).rejects.toMatchObject(CHANGED)
   })
 })

@@ -44,7 +44,7 @@ const PROGRAMS: Record<string, Options> = {
     async workload(cluster) {
       const kv = cluster.connect()
       await kv.counter('agreed/visits').add()
-      await kv.put('agreed/visits', 0, { ifVersion: (await kv.getEntry('agreed/visits'))?.version })
+      await kv.put('agreed/visits', 0, { ifVersion: (await kv.getEntry('agreed/visits'))?.version ?? null })
       await kv.counter('agreed/visits').add()
     },
   },

@@ -7,6 +7,7 @@ import type { Cluster, SimulatedProcess, SimulateOptions } from '../../../sim/in
 import { addNode, runProcess, stopNode } from '../../../sim/index.ts'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { bytes, type Client, HearsayError, string } from '../../../src/client/index.ts'
+import { conditionIfAny } from '../../../src/client/store/consistency-options.ts'
 
 /** Includes names that the simulator's own workloads use. */
 const KEYS = ['stock', 'agreed/0', 'k1', 'last/n1', 'cart/ä']
@@ -33,7 +34,7 @@ const PLAIN: readonly Call[] = [
   ({ kv, key, value, ttl }) => kv.put(key, value, { ttl }),
   ({ kv, key, value, anyOf }) => kv.put(key, value, { ack: anyOf([2, 'majority', 'all'] as const) }),
   async ({ kv, key, value }) => kv.put(key, value, { ifVersion: (await kv.getEntry(key))?.version ?? null }),
-  async ({ kv, key }) => kv.delete(key, { ifVersion: (await kv.getEntry(key))?.version }),
+  async ({ kv, key }) => kv.delete(key, conditionIfAny((await kv.getEntry(key))?.version)),
   async ({ kv, key, value, cluster }) => cluster.connect().get(key, { after: await kv.put(key, value) }),
   ({ kv, key }) => kv.delete(key),
   ({ kv, key }) => kv.get(key),
