@@ -5,6 +5,7 @@
  */
 
 import { Buffer } from 'node:buffer'
+import { SpareBuffers } from '../core/store/table/spare-buffers.ts'
 
 /** The limits of what a process keeps while it sends nothing. */
 const IDLE_BYTES_MAX = 4 * 2 ** 20
@@ -14,11 +15,10 @@ const SIZE_BITS = 4
 
 export class SendBuffers {
   /** The most recently used one is last. */
-  readonly #idle: ArrayBufferLike[] = []
-  #idleBytes = 0
+  readonly #idle = new SpareBuffers()
 
   get idleBytes(): number {
-    return this.#idleBytes
+    return this.#idle.bytes
   }
 
   copy(frame: Uint8Array): Buffer {
@@ -30,20 +30,15 @@ export class SendBuffers {
   /** A later `copy` overwrites the buffer. One that is never released is simply collected. */
   release({ buffer }: Buffer): void {
     if (buffer.byteLength > IDLE_BYTES_MAX) return
-    this.#idle.push(buffer)
-    this.#idleBytes += buffer.byteLength
-    while (this.#idleBytes > IDLE_BYTES_MAX || this.#idle.length > IDLE_COUNT_MAX) this.#remove(0)
+    const { list } = this.#idle
+    list.push(buffer)
+    while (list.length > IDLE_COUNT_MAX || this.#idle.bytes > IDLE_BYTES_MAX) list.shift()
   }
 
   #take(bytes: number): ArrayBufferLike {
-    const at = this.#idle.findLastIndex(({ byteLength }) => byteLength === bytes)
-    return at === -1 ? Buffer.allocUnsafeSlow(bytes).buffer : this.#remove(at)
-  }
-
-  #remove(at: number): ArrayBufferLike {
-    const buffer = this.#idle.splice(at, 1)[0] as ArrayBufferLike
-    this.#idleBytes -= buffer.byteLength
-    return buffer
+    const { list } = this.#idle
+    const at = list.findLastIndex(({ byteLength }) => byteLength === bytes)
+    return at === -1 ? Buffer.allocUnsafeSlow(bytes).buffer : (list.splice(at, 1)[0] as ArrayBufferLike)
   }
 }
 

@@ -1,7 +1,9 @@
 /** A link reuses the memory of long frames, but never that of a frame which the socket has yet to write. */
 
+import { setImmediate } from 'node:timers/promises'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { SendBuffers } from '../../src/transport/send-buffers.ts'
 import { sendBorrowed } from '../../src/wire/encoding/borrowed-frames.ts'
 import { dialled, until, witnessed } from './sockets.ts'
@@ -15,6 +17,15 @@ describe('the buffers of long frames', () => {
     expect(buffers.copy(new Uint8Array(100_000)).buffer).not.toBe(first.buffer)
     buffers.release(first)
     expect(buffers.copy(new Uint8Array(100_500)).buffer).toBe(first.buffer)
+  })
+
+  it('are freed by a full garbage collection while they are idle', async () => {
+    const buffers = new SendBuffers()
+    buffers.release(buffers.copy(new Uint8Array(MIB)))
+    expect(buffers.idleBytes).toBe(MIB)
+    await setImmediate()
+    collectGarbageNow()
+    expect(buffers.idleBytes).toBe(0)
   })
 
   it('exceed their frame by at most an eighth, and idle ones take at most 4 MiB', async () => {
