@@ -12,7 +12,7 @@ import { madeAtOf } from '../model/late-write.ts'
 import type { Change } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
 import { repairMarkOf } from '../store/repair-marks.ts'
-import { BatchAttempt, type BatchPorts, canAttempt, mayWrite } from './batch-attempt.ts'
+import { BatchAttempt, type BatchPorts, canAttempt, type Failures, mayWrite, NO_FAILURES } from './batch-attempt.ts'
 import { type Commit, decisionKeyOf, decodeDecision, encodeDecision, encodeNotice } from './batch-entries.ts'
 import { RANGE_MS } from './granted-ranges.ts'
 import { finalityOf, PAUSE_MS_MAX } from './grants.ts'
@@ -55,7 +55,7 @@ export class BatchCompletion {
   /** Known only once a quorum has agreed on it. */
   #outcome: Commit | 'abort' | undefined
   #phase: Phase
-  #failures = 0
+  #failures: Failures = NO_FAILURES
 
   private constructor(ports: BatchPorts, notice: Notice, phase: Phase) {
     this.#ports = ports
@@ -247,7 +247,7 @@ export class BatchCompletion {
 
   #retry(attempt: BatchAttempt, now: Now): void {
     attempt.release()
-    this.#failures++
+    this.#failures = attempt.asFailure()
     this.#phase = { kind: 'waiting', untilMs: attempt.endOfPause(now) }
   }
 

@@ -12,7 +12,7 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
 import { type Delete, meetsCondition, type Put } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
-import { BatchAttempt, type BatchPorts, canAttempt, mayWrite } from './batch-attempt.ts'
+import { BatchAttempt, type BatchPorts, canAttempt, type Failures, mayWrite, NO_FAILURES } from './batch-attempt.ts'
 import { BatchCompletion } from './batch-completion.ts'
 import { type Commit, decisionKeyOf, encodeDecision, encodeNotice } from './batch-entries.ts'
 import { RANGE_MS } from './granted-ranges.ts'
@@ -46,7 +46,7 @@ export class BatchProposal {
   /** The entries that this node had when an agreed read of their key ended, without their values. */
   readonly #readEntries = new Map<string, Entry | undefined>()
   #phase: Phase = { kind: 'waiting', untilMs: 0 }
-  #failures = 0
+  #failures: Failures = NO_FAILURES
   /** The next attempt waits for this log record, so that retries do not pile up before a stalled disk. */
   #awaitedRecord = 0
 
@@ -91,7 +91,8 @@ export class BatchProposal {
     if (!isNext || !this.#ports.node.pendingRecords.isPromised(this.#awaitedRecord)) return undefined
     // A claim would be denied. In the end it is still sent, since it makes the voters repair a notice that is abandoned.
     if (this.keys.some((key) => this.#ports.notices.naming(key) !== undefined)) {
-      phase.yieldsUntilMs ??= now.monoMs + Math.min(graceMsOf(this.#ports, YIELD_DOUBLINGS + this.#failures), RANGE_MS)
+      const yieldMs = graceMsOf(this.#ports, YIELD_DOUBLINGS + this.#failures.count)
+      phase.yieldsUntilMs ??= now.monoMs + Math.min(yieldMs, RANGE_MS)
       if (now.monoMs < phase.yieldsUntilMs) return undefined
     }
     this.#begin(now)
@@ -211,7 +212,7 @@ export class BatchProposal {
   }
 
   #retry(attempt: BatchAttempt, now: Now): undefined {
-    this.#failures++
+    this.#failures = attempt.asFailure()
     this.#leave({ kind: 'waiting', untilMs: attempt.endOfPause(now) }, now)
   }
 

@@ -1,21 +1,28 @@
 /**
- * The voters that an attempt has awaited in vain, and that have answered nothing since. An attempt that one voter has
- * denied still blocks its keys at the others while it waits. So only a voter that does answer, however late, is worth a
- * longer wait.
+ * Tells a hanging voter from a slow one. An attempt that one voter has denied still blocks its keys at the others while it
+ * waits. So only a voter that does answer, however late, is worth a longer wait.
  */
 
 export class SilentVoters {
-  #names: readonly string[] = []
+  /** By voter, when its latest answer arrived, monotonic ms. A new name displaces those that have lost their seats. */
+  readonly #answeredMs = new Map<string, number>()
+  readonly #isVoter: (name: string) => boolean
 
-  timedOut(awaited: readonly string[]): void {
-    if (awaited.length > 0) this.#names = awaited
+  constructor(isVoter: (name: string) => boolean) {
+    this.#isVoter = isVoter
   }
 
-  answered(voter: string): void {
-    if (this.#names.includes(voter)) this.#names = this.#names.filter((name) => name !== voter)
+  answered(voter: string, nowMs: number): void {
+    if (!this.#answeredMs.has(voter)) this.#dropFormerVoters()
+    this.#answeredMs.set(voter, nowMs)
   }
 
-  includesAll(voters: readonly string[]): boolean {
-    return voters.every((voter) => this.#names.includes(voter))
+  /** `sinceMs` is the start of the previous attempt, because a late answer may arrive during an attempt as well as after it. */
+  areSilent(voters: readonly string[], sinceMs: number): boolean {
+    return voters.every((voter) => (this.#answeredMs.get(voter) ?? Number.NEGATIVE_INFINITY) < sinceMs)
+  }
+
+  #dropFormerVoters(): void {
+    for (const name of this.#answeredMs.keys()) if (!this.#isVoter(name)) this.#answeredMs.delete(name)
   }
 }

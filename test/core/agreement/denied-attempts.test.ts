@@ -8,15 +8,16 @@ import { ANSWERED, begin, hop, livingEntriesAt, put, setUp, votesOf } from './ba
 
 const STEP_MS = 10
 
-/** Runs a call at d for two seconds, while b denies every request and the answers of c are delayed. */
-function runDenied(call: (node: ReplicaBench) => number, delayMs: number) {
+/** Runs a call at d for up to four seconds, while b denies every request and the answers of c are delayed. */
+function runDenied(call: (node: ReplicaBench) => number, delayMs: number, roundTripMs = 0) {
   const nodes = setUp()
   const [, b, c, d] = nodes
   vi.spyOn(b.replica.voting.election, 'votingIncarnation').mockReturnValue(undefined)
+  vi.spyOn(d.replica.failureDetector, 'roundTripMs', 'get').mockReturnValue(roundTripMs)
   const op = call(d)
   const delayed: { dueMs: number; frame: (typeof c.sent)[number] }[] = []
   const attempts = { sinceMs: 0, longestMs: 0 }
-  for (let nowMs = 0; nowMs < 2_000 && outcome(d, op) === undefined; nowMs += STEP_MS) {
+  for (let nowMs = 0; nowMs < 4_000 && outcome(d, op) === undefined; nowMs += STEP_MS) {
     for (const node of nodes) node.advance(STEP_MS)
     for (let round = 0; round < 3; round++) {
       for (const { kind } of votesOf(d)) {
@@ -46,6 +47,10 @@ describe.each([
 
   it('waits long enough for a voter that answers late', () => {
     expect(runDenied(call, 250).hasSucceeded).toBe(true)
+  })
+
+  it('waits long enough for a distant voter whose late answers arrive during the next attempt', () => {
+    expect(runDenied(call, 550, 150).hasSucceeded).toBe(true)
   })
 })
 
