@@ -290,6 +290,39 @@ describe('a member that is leaving', () => {
     expect([mayStop(a), c.read('k')]).toEqual([true, 'v'])
   })
 
+  it('is no second copy if the only other member stops too', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    b.command({ kind: 'leave' })
+    beginToStop(c)
+    deliverAll(a, c)
+    a.write('k', 'v')
+    beginToStop(a)
+    confirmAmong(a, b)
+    expect(mayStop(a)).toBe(false)
+    a.advance(1_000)
+    confirmAmong(a, c)
+    expect(mayStop(a)).toBe(true)
+    expect(c.read('k')).toBe('v')
+  })
+
+  it.each([
+    { other: 'never confirms', silentBeats: 0 },
+    { other: 'is dead', silentBeats: 30 },
+  ])('does not suppress the warning if the only other member $other', ({ silentBeats }) => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    for (const bench of [a, b]) unlinkAll(bench, c)
+    runHeartbeats(silentBeats, a, b)
+    b.command({ kind: 'leave' })
+    a.write('k', 'v')
+    confirmAmong(a, b)
+    a.advance(1_200)
+    b.advance(1_200)
+    beginToStop(a)
+    confirmAmong(a, b)
+    a.advance(SHUTDOWN_MS_MAX)
+    expect(a.logTexts.at(-1)).toMatch(/may be on this node alone/)
+  })
+
   it('does not delay the shutdown if no other member runs', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')
