@@ -26,8 +26,6 @@ USER 1000:1000
 # The data folder lies within the volume, so that a backup can be restored next to it.
 ENV HEARSAY_DATA_DIR=/data/hearsay
 ENV HEARSAY_LISTEN=:7070
-# Makes glibc return large buffers to the system, which a small container needs after a burst of uploads.
-ENV MALLOC_MMAP_THRESHOLD_=262144
 VOLUME /data
 EXPOSE 7070
 # The check follows HEARSAY_LISTEN, and like the node ignores quotes and spaces around it. It cannot see the flag --listen.

@@ -60,6 +60,9 @@ function fatal(error: unknown): never {
   process.exit(EXIT.bug)
 }
 
+const argv = process.argv.slice(2)
+if (argv[0] === 'serve') (await import('../platform/malloc-threshold.ts')).restartIfContainerIsSmall()
+
 muteWarnings()
 process.on('uncaughtException', fatal)
 process.on('unhandledRejection', fatal)
@@ -77,7 +80,6 @@ const io: Io = {
   terminal: stdin.isTTY && stdout.isTTY && env.TERM !== 'dumb' ? { input: stdin, output: stdout } : undefined,
   onStop,
 }
-const argv = process.argv.slice(2)
 // Open handles, such as a terminal or a connection that closes slowly, must not keep the process alive.
 const code = await runCommand(await loadVerbsFor(argv, io.env), argv, io)
 if (passedOn !== undefined && code === EXIT_BY_SIGNAL[passedOn]) endBy(passedOn)

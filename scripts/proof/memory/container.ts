@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MALLOC_ENV } from '../../../src/platform/malloc-threshold.ts'
 import { imitatedContainer } from '../../support/container-heap.ts'
 import { messageOf, type Say } from '../../support/part.ts'
 import type { Scope } from '../../support/scope.ts'
@@ -27,14 +28,12 @@ fi
 shift 2
 export LD_LIBRARY_PATH="$image"
 exec "$image/node" "$@"`
-/** As in `scripts/deploy/Dockerfile`. */
-const IMAGE_ENV = { MALLOC_MMAP_THRESHOLD_: '262144' }
 const REMOVE_ATTEMPTS = 100
 const REMOVE_PAUSE_MS = 50
 
 export interface Container {
   readonly isEnforced: boolean
-  /** Starts a node inside. */
+  /** Starts a node inside. It gets `MALLOC_ENV`, since a node with a channel to its parent does not set that itself. */
   readonly options: ServeOptions
   /** The processes that the kernel has killed for lack of memory. */
   kills(): number
@@ -48,7 +47,7 @@ export function createContainer(say: Say, scope: Scope, name: string, bytes: num
     say(`WARNING: no cgroup for ${name}, so the kernel does not enforce its container (${messageOf(error)})`)
     return {
       isEnforced: false,
-      options: { env: { ...IMAGE_ENV, NODE_OPTIONS: imitatedContainer(bytes) } },
+      options: { env: { ...MALLOC_ENV, NODE_OPTIONS: imitatedContainer(bytes) } },
       kills: () => 0,
     }
   }
@@ -66,7 +65,7 @@ function createCgroup(scope: Scope, name: string, bytes: number): Container {
   if (existsSync(join(folder, files.swap))) writeFileSync(join(folder, files.swap), '0')
   return {
     isEnforced: true,
-    options: { env: IMAGE_ENV, inside: ['sh', '-c', ENTER_SCRIPT, folder, scope.folder('container')] },
+    options: { env: MALLOC_ENV, inside: ['sh', '-c', ENTER_SCRIPT, folder, scope.folder('container')] },
     kills: () => Number(/^oom_kill (\d+)$/m.exec(readFileSync(join(folder, files.events), 'utf8'))?.[1] ?? 0),
   }
 }
