@@ -13,7 +13,15 @@ import { scratchFolder } from '../support/cleanup.ts'
 const MIB = 2 ** 20
 const SECRET = 'a-secret-that-is-long-enough-for-a-node'
 
-async function serve({ mib = 384, env = {}, nodeFlags = [], flags = [], stdio = [] }: Record<string, any> = {}) {
+interface Options {
+  mib?: number
+  env?: object
+  nodeFlags?: string[]
+  flags?: string[]
+  stdio?: (number | 'ipc')[]
+}
+
+async function serve({ mib = 384, env = {}, nodeFlags = [], flags = [], stdio = [] }: Options = {}) {
   const args = [...nodeFlags, commandPath(), 'serve', '--in-memory', '--listen', '127.0.0.1:0', '--json', ...flags]
   const child = spawn(process.execPath, args, {
     env: { NODE_OPTIONS: imitatedContainer(mib * MIB), ...env },
