@@ -47,7 +47,7 @@ describe.runIf(process.platform === 'linux')('hearsay serve', () => {
     expect(await stderr).not.toMatch(/execve|RESTARTED/)
   })
 
-  it.each([
+  it.each<[string, Options, string | undefined]>([
     ['in a container of 1 GiB', { mib: 1_024 }, undefined],
     ['if the user has set it', { env: { MALLOC_MMAP_THRESHOLD_: '99999' } }, '99999'],
     ['if it was removed at the restart', { env: { RESTARTED_BY_HEARSAY: '1' } }, undefined],
