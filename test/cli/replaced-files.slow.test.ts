@@ -1,6 +1,6 @@
 /** `hearsay backup` and `hearsay export` keep the files that a slip would destroy, and replace all others. */
 
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
@@ -42,6 +42,14 @@ describe.each([
     const file = goodFile()
     expect(await write(file, node)).toEqual(ends(4, 'was not replaced, because a began with an empty store'))
     expect(readFileSync(file, 'utf8')).toBe(GOOD)
+  })
+
+  it('leaves no partial file to continue, since any key may be missing from it', async () => {
+    const node = await strayNode()
+    await node.put('heartbeat', 1)
+    const file = goodFile()
+    await write(file, node)
+    expect(existsSync(`${file}.part`)).toBe(false)
   })
 
   it('keeps a larger file while the node catches up', async () => {
