@@ -39,7 +39,7 @@ function historyOf(events: number, samples: number): NodeHistory {
     const counts = durations.read()
     return { reads: nowMs, keysWritten: nowMs, writes: counts, logSyncs: counts, entryBytes: nowMs, logBytes: nowMs }
   }
-  const status = () => ({ nowMs, stalenessMs: Math.random(), conflicts: 0 }) as StatusReport
+  const status = (): Partial<StatusReport> => ({ nowMs, stalenessMs: Math.random(), conflicts: 0, leases: [] })
   history.follow({ status, activity } as Parameters<NodeHistory['follow']>[0], timers)
   for (let at = 0; at < samples; at++) {
     nowMs += 5_000.5
