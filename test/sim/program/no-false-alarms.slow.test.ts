@@ -36,6 +36,17 @@ async function saveFallingNumbers(cluster: Cluster): Promise<void> {
 const PROGRAMS: Record<string, Options> = {
   'updates a plain fixture': { workload: updateFixture },
   'saves falling numbers in a lease': { workload: saveFallingNumbers },
+  'checks a key that its node has once written, and another node has changed since': {
+    async workload(cluster) {
+      const kv = cluster.connect('n1')
+      await kv.put('plan', 'free', { agree })
+      await cluster.connect('n2').put('plan', 'paid', { agree })
+      await cluster.converged()
+      const check = { type: 'check', key: 'plan', ifVersion: (await kv.getEntry('plan'))?.version ?? null } as const
+      await kv.batch([check, { type: 'put', key: 'seats', value: 5 }], { agree })
+      await kv.batch([check], { agree })
+    },
+  },
   'reads the date in a callback': {
     workload: async (cluster) => void (await cluster.connect('n1', { onStatus: () => Date.now() }).put('a', 1)),
   },
