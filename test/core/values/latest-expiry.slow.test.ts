@@ -195,6 +195,15 @@ describe('a request on a plain value', () => {
     expectModelExpiry([], steps, 1)
   })
 
+  it('removes the expiry for good, although the replaced set had an earlier marker', () => {
+    const steps: readonly Step[] = [
+      { at: 1, changes: [touch(200_000), put('m1')], next: 'apart' },
+      { at: 0, changes: [put('m1'), set(200_000)], next: 'nothing' },
+      { at: 2, changes: [touch()], next: 'nothing' },
+    ]
+    expectModelExpiry([put('m0')], steps, 1)
+  })
+
   it('wins over an earlier request for the set that the value has replaced', () => {
     expectModelExpiry(
       [],
