@@ -17,6 +17,8 @@ import { QuietReporter } from './test/support/quiet-reporter.ts'
 const ALL = 'test/**/*.test.ts'
 const SLOW = 'test/**/*.slow.test.ts'
 const REPLACING_MODULES = 'test/platform/full-folder.slow.test.ts'
+/** Some builds of Node.js 26 lack Temporal, such as the one that CI uses as the oldest release. */
+const UNRUNNABLE = 'Temporal' in globalThis ? [] : ['test/client/durations.test.ts']
 const LIKE_MACOS = new URL('test/support/other-system.js?darwin', import.meta.url)
 /** These files take longest, in the order in which they begin: those that wait beside those that compute. */
 const LONG = [
@@ -96,7 +98,7 @@ export default defineConfig({
       {
         extends: true,
         plugins: [compiledSources],
-        test: { isolate: false, name: 'quick', include: [ALL], exclude: [SLOW] },
+        test: { isolate: false, name: 'quick', include: [ALL], exclude: [SLOW, ...UNRUNNABLE] },
       },
       {
         extends: true,

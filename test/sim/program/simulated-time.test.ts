@@ -56,7 +56,7 @@ describe('inside a workload', () => {
     await passes(async (cluster) => expect(await durationOf(cluster, sleep)).toBe(7_000))
   })
 
-  it('cluster.sleep accepts a Temporal.Duration', async () => {
+  it.runIf('Temporal' in globalThis)('cluster.sleep accepts a Temporal.Duration', async () => {
     const duration = Temporal.Duration.from({ seconds: 7 })
     await passes(async (cluster) => expect(await durationOf(cluster, () => cluster.sleep(duration))).toBe(7_000))
   })
@@ -70,10 +70,16 @@ describe('inside a workload', () => {
       expect(new Date()).toEqual(new Date(nowMs))
       expect(Date()).toBe(String(new Date(nowMs)))
       expect(Math.floor(performance.timeOrigin + performance.now())).toBe(nowMs)
-      expect(Temporal.Now.instant().epochMilliseconds).toBe(nowMs)
-      expect(String(Temporal.Now.plainDateISO('America/Lima'))).toBe('2025-12-31')
       expect(Math.round(process.hrtime(began)[0] + process.hrtime(began)[1] / 1e9)).toBe(2)
       expect(new Date(5).constructor).toBe(Date)
+    })
+  })
+
+  it.runIf('Temporal' in globalThis)('Temporal shows the time of the cluster', async () => {
+    await passes(async (cluster) => {
+      await cluster.sleep(2_000)
+      expect(Temporal.Now.instant().epochMilliseconds).toBe(cluster.now())
+      expect(String(Temporal.Now.plainDateISO('America/Lima'))).toBe('2025-12-31')
     })
   })
 
